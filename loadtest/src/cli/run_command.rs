@@ -1,7 +1,8 @@
 //! The `run` command: from its arguments to a verdict.
 
-use super::{CliError, RunArgs, print_comparison, print_to_stdout};
-use frontdesk_client::GatewayAddress;
+use super::input_output::{CliError, OutputFiles, print_comparison, print_to_stdout};
+use clap::Args;
+use frontdesk_client::{GatewayAddress, TlsServerName};
 use frontdesk_loadtest::coordinator::{self, RunOptions, WorkerDeployment};
 use frontdesk_loadtest::load_plan::LoadPlan;
 use frontdesk_loadtest::progress_view::ProgressMode;
@@ -11,6 +12,8 @@ use frontdesk_loadtest::run_requirements::RunRequirements;
 use frontdesk_loadtest::scenario::Scenario;
 use frontdesk_loadtest::test_accounts::TestAccounts;
 use rustix::process::{Resource, getrlimit, setrlimit};
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
 use std::process::ExitCode;
 use tokio::runtime::Runtime;
 
@@ -41,7 +44,7 @@ pub(super) fn run_scenario(mut args: RunArgs) -> Result<ExitCode, CliError> {
     // Check before the run that the baseline can be read.
     let baseline = args.baseline.as_deref();
     if let Some(path) = baseline {
-        Baseline::from_json(&super::read_text_file(path)?)?;
+        Baseline::from_json(&super::input_output::read_text_file(path)?)?;
     }
 
     let options = build_run_options(scenario, &args)?;
@@ -118,7 +121,7 @@ fn pair_targets_with_accounts(
 ) -> Result<Vec<(Vec<GatewayAddress>, String)>, CliError> {
     let mut account_texts = Vec::new();
     for path in &args.accounts {
-        let text = super::read_text_file(path)?;
+        let text = super::input_output::read_text_file(path)?;
         TestAccounts::parse_accounts(&text)?;
         account_texts.push(text);
     }
@@ -147,4 +150,62 @@ fn select_usage_source(args: &RunArgs) -> Result<ResourceUsageSource, CliError> 
     }
     let pages = args.server_metrics.iter().map(|url| url.parse::<MetricsPage>());
     Ok(ResourceUsageSource::MetricsPages(pages.collect::<Result<_, _>>()?))
+}
+
+#[derive(Debug, Args)]
+pub(super) struct RunArgs {
+    /// The scenario (TOML)
+    scenario: PathBuf,
+    /// Address of a gateway; may be given several times
+    #[arg(long = "target", value_name = "URL", default_value = "http://127.0.0.1:8080")]
+    targets: Vec<GatewayAddress>,
+    /// Name in the gateways' certificates, if it differs from the host of --target. It is also sent
+    /// as the host name
+    #[arg(long, value_name = "NAME")]
+    tls_name: Option<TlsServerName>,
+    /// Use each IP address of a target as a separate gateway
+    #[arg(long)]
+    each_address: bool,
+    /// Accounts for signing in: the output of `frontdesk dev --output json`. One file for all
+    /// targets, or one for each target if they are separate servers
+    #[arg(long, value_name = "FILE", required = true)]
+    accounts: Vec<PathBuf>,
+    /// Server process on this machine whose CPU time and memory are measured; may be given several
+    /// times
+    #[arg(long = "server-pid", value_name = "PID", conflicts_with = "server_metrics")]
+    server_pids: Vec<u32>,
+    /// The server's metrics page (http://HOST:PORT/metrics, at its health address); may be given several times
+    #[arg(long = "server-metrics", value_name = "URL")]
+    server_metrics: Vec<String>,
+    /// Number of worker processes; by default as many as the scenario needs
+    #[arg(long, value_name = "N")]
+    workers: Option<u32>,
+    /// Address on which workers connect, instead of starting them
+    #[arg(long, value_name = "ADDRESS", requires = "workers")]
+    listen: Option<SocketAddr>,
+    /// Seed to use instead of the scenario's
+    #[arg(long)]
+    pub(super) seed: Option<u64>,
+    /// Number of agents to use instead of the scenario's. Supervisors, visitors and emails change
+    /// in proportion
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    agents: Option<u32>,
+    /// Local address from which agents and supervisors work after their sign-in. The server's rate
+    /// limits can then stay on for them
+    #[arg(long, value_name = "IP")]
+    staff_source_ip: Option<IpAddr>,
+    /// Allow targets that are not on this machine
+    #[arg(long)]
+    allow_remote: bool,
+    /// Show the progress as lines, even on a terminal
+    #[arg(long)]
+    plain: bool,
+    /// Compare the result with this baseline; the exit status is 3 if it is worse
+    #[arg(long, value_name = "FILE")]
+    baseline: Option<PathBuf>,
+    /// Allow a baseline from another machine
+    #[arg(long, requires = "baseline")]
+    any_machine: bool,
+    #[command(flatten)]
+    output_files: OutputFiles,
 }

@@ -1,7 +1,7 @@
 //! Reads every conversation through the API after the run, as a supervisor, and compares it with
 //! the acknowledged messages.
 
-use super::CoordinatorError;
+use super::error::CoordinatorError;
 use crate::message_audit::{AuditFindings, ConversationAudit, StoredConversationAuditor};
 use crate::results::{AuditViolation, ViolationDetails};
 use crate::test_accounts::TargetSystem;

@@ -1,10 +1,11 @@
 //! Makes the result and its verdict from the workers' reports and the conversations that were read
 //! back.
 
+use super::error::CoordinatorError;
 use super::read_back::ReadBackResult;
 use super::report_aggregator::ReportAggregator;
+use super::run_options::RunOptions;
 use super::usage_sampler::UsageSampler;
-use super::{CoordinatorError, RunOptions};
 use crate::fault_injection::{
     FaultCommandResult, PlannedFault, measure_recovery, peak_rate_after_fault,
 };

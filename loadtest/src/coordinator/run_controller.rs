@@ -1,12 +1,13 @@
 //! Controls a run: starts the workers, runs the load with its faults, waits for the last messages,
 //! and ends the run.
 
+use super::error::CoordinatorError;
 use super::read_back::read_back_all_conversations;
 use super::report_aggregator::ReportAggregator;
 use super::result_builder::{self, FinishedRun};
+use super::run_options::RunOptions;
 use super::usage_sampler::UsageSampler;
 use super::worker_pool::{WorkerDeployment, WorkerPool};
-use super::{CoordinatorError, RunOptions, random_run_id};
 use crate::coordinator::stop_requests::StopRequests;
 use crate::fault_injection::{FaultCommandContext, FaultCommandResult, PlannedFault};
 use crate::load_plan::LoadPlan;
@@ -20,6 +21,7 @@ use std::io;
 use std::time::{Duration, SystemTime};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
+use uuid::Uuid;
 
 /// Agents and supervisors must be signed in within this time. 10,000 passwords take 5 minutes.
 const READY_TIMEOUT: Duration = Duration::from_secs(600);
@@ -327,6 +329,11 @@ impl<'a> RunController<'a> {
             reason: format!("not all workers have finished within {time_limit:?}"),
         })?
     }
+}
+
+fn random_run_id() -> u32 {
+    // These are random bits of a version 7 UUID.
+    Uuid::now_v7().as_u64_pair().1 as u32
 }
 
 #[cfg(test)]

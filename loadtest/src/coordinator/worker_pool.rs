@@ -1,7 +1,7 @@
 //! The workers of a run: one in this process, several child processes, or remote ones that connect.
 //! All use the same protocol.
 
-use super::CoordinatorError;
+use super::error::CoordinatorError;
 use crate::worker;
 use crate::worker_protocol::grpc::JsonMessage;
 use crate::worker_protocol::grpc::coordinator_client::CoordinatorClient;

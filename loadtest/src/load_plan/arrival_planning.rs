@@ -1,6 +1,6 @@
 //! Converts the load levels of the phases into exact times.
 
-use super::RunTimeRange;
+use super::time_range::RunTimeRange;
 use crate::random::ReproducibleRandom;
 use crate::results::PhaseKind;
 use crate::scenario::{ArrivalPattern, LoadLevel};

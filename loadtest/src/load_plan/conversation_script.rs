@@ -116,19 +116,6 @@ fn draw_message_length(settings: &ConversationSettings, random: &mut Reproducibl
     settings.message_bytes.draw_value(random).round() as u32
 }
 
-impl ConversationSettings {
-    /// The mean length of a scripted conversation, in seconds.
-    pub fn mean_conversation_seconds(&self) -> f64 {
-        match self.pace {
-            MessagePace::Scripted { messages, think_seconds } => {
-                self.first_reply_after.as_secs_f64()
-                    + messages.mean_value() * think_seconds.mean_value()
-            }
-            _ => 0.0,
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

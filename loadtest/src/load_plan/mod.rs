@@ -5,6 +5,7 @@
 mod arrival_planning;
 mod conversation_script;
 mod message_schedule;
+mod time_range;
 
 pub use conversation_script::{ConversationScript, ScriptedEnding, ScriptedMessage};
 pub use message_schedule::MessageSchedule;
@@ -14,17 +15,10 @@ use crate::random::ReproducibleRandom;
 use crate::scenario::{LoadLevel, LoadPhase, MessagePace, Scenario};
 use arrival_planning::{plan_arrival_times, plan_connection_periods};
 use std::time::Duration;
+pub use time_range::RunTimeRange;
 
 /// Time between two conversations of a population that are resolved at the end of a run.
 const CLOSING_INTERVAL: Duration = Duration::from_millis(1);
-
-/// The time in which one visitor is connected, since the start of the run.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct RunTimeRange {
-    pub start: Duration,
-    /// The visitor leaves at this time at the latest.
-    pub end: Duration,
-}
 
 /// A time at which many connections are cut.
 #[derive(Debug, Clone, Copy, PartialEq)]

@@ -1,10 +1,9 @@
 //! Measures how much CPU time of this machine was idle and how much its host gave to other
 //! machines.
 
-use super::invalid_data_error;
+use super::reading::invalid_data_error;
 use serde::Serialize;
-use std::fs;
-use std::io;
+use std::{fs, io};
 
 /// Total CPU time of the machine so far, in ticks.
 #[derive(Debug, Clone, Copy)]

@@ -1,7 +1,7 @@
 //! Reads the metrics page of a server process in Prometheus text format. Supports only plain HTTP;
 //! each reading uses a new connection.
 
-use super::{ResourceUsage, invalid_data_error};
+use super::reading::{ResourceUsage, invalid_data_error};
 use crate::http_client::build_plain_http_client;
 use http::header::ACCEPT;
 use http::{StatusCode, Uri};

@@ -6,6 +6,7 @@ mod machine_info;
 mod memory_per_connection;
 mod metrics_page;
 mod process_usage;
+mod reading;
 
 pub use machine_cpu_time::{CpuTimeShares, MachineCpuTime};
 pub use machine_info::read_machine_info;
@@ -17,8 +18,8 @@ pub use process_usage::{
 };
 
 use futures::future::try_join_all;
+pub use reading::ResourceUsage;
 use std::io;
-use std::time::Duration;
 
 /// Where the server's CPU time and memory are read.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -29,14 +30,6 @@ pub enum ResourceUsageSource {
     Processes(Vec<u32>),
     /// Reads one metrics page for each server process. A process that is listed twice counts twice.
     MetricsPages(Vec<MetricsPage>),
-}
-
-/// Totals over all server processes.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct ResourceUsage {
-    /// CPU time since the processes started.
-    pub cpu_time: Duration,
-    pub resident_bytes: u64,
 }
 
 impl ResourceUsageSource {
@@ -68,11 +61,6 @@ impl ResourceUsageSource {
             }
         }
     }
-}
-
-/// The error for output of the kernel or a server that cannot be parsed.
-fn invalid_data_error(reason: impl Into<String>) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, reason.into())
 }
 
 #[cfg(test)]

@@ -1,11 +1,10 @@
 //! Reads CPU time and resident memory of local processes and all their descendants from /proc.
 //! Descendants count because a database, for example, does its work in child processes.
 
-use super::invalid_data_error;
+use super::reading::invalid_data_error;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::io;
 use std::time::Duration;
+use std::{fs, io};
 
 /// Unit of the kernel's CPU times (USER_HZ is 100 on every Linux platform).
 const TICKS_PER_SECOND: u64 = 100;

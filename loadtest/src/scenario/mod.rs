@@ -2,6 +2,7 @@
 //! names the line and the reason.
 
 mod distribution;
+mod scenario_file;
 mod toml_parser;
 mod transport_mix;
 
@@ -10,8 +11,8 @@ pub use transport_mix::TransportMix;
 
 use crate::fault_injection::PlannedFault;
 use crate::results::{LoadModel, PhaseKind, RunPurpose, Threshold};
+pub use scenario_file::ScenarioError;
 use serde::{Deserialize, Serialize};
-use std::path::Path;
 use std::time::Duration;
 
 /// The protocol's limit for a message, in bytes.
@@ -198,40 +199,7 @@ pub enum ArrivalPattern {
     Even,
 }
 
-#[derive(Debug, thiserror::Error)]
-pub enum ScenarioError {
-    #[error("cannot read {path}: {source}")]
-    Read {
-        path: String,
-        /// The error of the operating system.
-        source: std::io::Error,
-    },
-    #[error("{path}:{line}: {reason}")]
-    Invalid {
-        path: String,
-        /// Line number in the file, from 1.
-        line: usize,
-        reason: String,
-    },
-}
-
 impl Scenario {
-    pub fn read_scenario_file(path: &Path) -> Result<Self, ScenarioError> {
-        let name = path.display().to_string();
-        let text = std::fs::read_to_string(path)
-            .map_err(|source| ScenarioError::Read { path: name.clone(), source })?;
-        Self::parse_scenario(&name, &text)
-    }
-
-    /// `file_name` appears in error messages.
-    pub fn parse_scenario(file_name: &str, text: &str) -> Result<Self, ScenarioError> {
-        toml_parser::parse_scenario(text).map_err(|(line, reason)| ScenarioError::Invalid {
-            path: file_name.to_owned(),
-            line,
-            reason,
-        })
-    }
-
     /// Changes the number of agents. Supervisors, visitors and emails change in proportion.
     pub fn scale_to_agents(&mut self, agent_count: u32) {
         if agent_count == self.load.agents.count {
@@ -315,5 +283,18 @@ impl LoadLevel {
     /// The higher of both ends.
     pub fn max_level(self) -> f64 {
         self.start.max(self.end)
+    }
+}
+
+impl ConversationSettings {
+    /// The mean length of a scripted conversation, in seconds.
+    pub fn mean_conversation_seconds(&self) -> f64 {
+        match self.pace {
+            MessagePace::Scripted { messages, think_seconds } => {
+                self.first_reply_after.as_secs_f64()
+                    + messages.mean_value() * think_seconds.mean_value()
+            }
+            _ => 0.0,
+        }
     }
 }

@@ -2,13 +2,14 @@
 //! others.
 
 use super::action_schedule::UserAction;
+use super::error::WorkerError;
 use super::inbox_work::InboxAgent;
+use super::precise_timer::sleep_until_if_set;
 use super::session_factory::{SessionFactory, VirtualUserId};
 use super::virtual_user::{UnansweredRequest, VirtualUser};
 use super::visitor::RUN_ATTRIBUTE;
 use super::worker_context::{GaugeGuard, RunStage, WorkerContext};
 use super::workspace::{OpenPage, OpenWorkspace, drive_workspace, flush_workspace};
-use super::{WorkerError, sleep_until_if_set};
 use crate::message_payload::{ChatSide, MessagePayload};
 use crate::random::ReproducibleRandom;
 use crate::results::{AuditViolation, CountedEvent, ViolationDetails};

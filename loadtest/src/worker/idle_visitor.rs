@@ -1,8 +1,8 @@
 //! A visitor who stays connected without a conversation.
 
-use super::WorkerError;
 use super::action_schedule::{ActionSchedule, UserAction};
 use super::disconnect_times::schedule_leaving_and_disconnects;
+use super::error::WorkerError;
 use super::session_factory::{SessionFactory, VirtualUserId};
 use super::worker_context::{GaugeGuard, RunStage, WorkerContext};
 use crate::load_plan::RunTimeRange;

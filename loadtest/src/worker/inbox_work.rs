@@ -1,7 +1,7 @@
 //! Two simulated agents work on conversations that are not live, through the calls of the API.
 //! Each acknowledged change must be in the conversation's events exactly once, and in order.
 
-use super::WorkerError;
+use super::error::WorkerError;
 use super::worker_context::{RunStage, WorkerContext};
 use crate::results::{AuditViolation, CountedEvent, ViolationDetails};
 use frontdesk_client::ApiClient;

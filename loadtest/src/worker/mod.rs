@@ -5,6 +5,7 @@ mod action_schedule;
 mod agent;
 mod api_connections;
 mod disconnect_times;
+mod error;
 mod idle_visitor;
 mod inbox_work;
 mod lag_probe;
@@ -26,13 +27,11 @@ mod workspace;
 
 use crate::load_plan::LoadPlan;
 use crate::measurements::MeasurementRecorder;
-use crate::scenario::{Scenario, ScenarioError};
-use crate::site_setup::SiteSetupError;
-use crate::test_accounts::{TargetSystem, TestAccounts, TestAccountsError};
+use crate::scenario::Scenario;
+use crate::test_accounts::{TargetSystem, TestAccounts};
 use crate::worker_protocol::{CoordinatorMessage, TargetGateway, WorkerAssignment, WorkerMessage};
-use frontdesk_client::{
-    ClientSessionError, ConnectError, GatewayAddress, GatewayAddressError, RequestError, TokenError,
-};
+pub use error::WorkerError;
+use frontdesk_client::{GatewayAddress, GatewayAddressError};
 use precise_timer::PreciseTimer;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
@@ -40,7 +39,7 @@ use std::time::{Duration, SystemTime};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use user_group::VirtualUserGroup;
-use worker_context::{RunStage, WorkerContext, WorkerGauges};
+use worker_context::{RunStage, WorkerContext, WorkerGauges, send_to_coordinator};
 
 pub(crate) use workspace::LIST_AUDIT_TIMEOUT;
 
@@ -62,34 +61,6 @@ pub fn build_worker_runtime() -> std::io::Result<tokio::runtime::Runtime> {
         }
     };
     tokio::runtime::Builder::new_multi_thread().on_thread_park(pause).enable_all().build()
-}
-
-#[derive(Debug, thiserror::Error)]
-pub enum WorkerError {
-    #[error(transparent)]
-    Scenario(#[from] ScenarioError),
-    #[error(transparent)]
-    Credentials(#[from] TestAccountsError),
-    #[error(transparent)]
-    Address(#[from] GatewayAddressError),
-    #[error(transparent)]
-    Token(#[from] TokenError),
-    #[error(transparent)]
-    Session(#[from] ClientSessionError),
-    #[error(transparent)]
-    Connect(#[from] ConnectError),
-    #[error(transparent)]
-    SiteSetup(#[from] SiteSetupError),
-    #[error(transparent)]
-    Ask(#[from] RequestError),
-    #[error("a call failed: {0}")]
-    Call(#[from] tonic::Status),
-    #[error("system error of the load generator: {0}")]
-    Measure(#[from] std::io::Error),
-    #[error("internal error of the load generator: {0}")]
-    Task(#[from] tokio::task::JoinError),
-    #[error("protocol error between coordinator and worker: {0}")]
-    Protocol(&'static str),
 }
 
 /// Simulates one part of a run. Follows `coordinator_messages` and sends reports to `reports` until
@@ -153,11 +124,6 @@ async fn follow_coordinator(
     reporter.send_last_report().await
 }
 
-async fn send_to_coordinator(reports: &mpsc::Sender<WorkerMessage>, message: WorkerMessage) {
-    // Fails only when the coordinator has ended; then the next message ends the worker.
-    let _ = reports.send(message).await;
-}
-
 fn build_worker_context(
     assignment: WorkerAssignment,
     reports: mpsc::Sender<WorkerMessage>,
@@ -213,13 +179,6 @@ fn parse_gateway_address(gateway: &TargetGateway) -> Result<GatewayAddress, Gate
     match &gateway.tls_name {
         None => Ok(address),
         Some(name) => address.with_tls_name(name.parse()?),
-    }
-}
-
-async fn sleep_until_if_set(deadline: Option<Instant>) {
-    match deadline {
-        Some(deadline) => tokio::time::sleep_until(deadline).await,
-        None => std::future::pending().await,
     }
 }
 

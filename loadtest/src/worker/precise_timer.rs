@@ -107,6 +107,13 @@ impl TaskWakeup {
     }
 }
 
+pub(super) async fn sleep_until_if_set(deadline: Option<tokio::time::Instant>) {
+    match deadline {
+        Some(deadline) => tokio::time::sleep_until(deadline).await,
+        None => std::future::pending().await,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

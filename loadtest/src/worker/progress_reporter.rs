@@ -1,8 +1,8 @@
 //! Sends the worker's counters to the coordinator once a second.
 
+use super::error::WorkerError;
 use super::lag_probe::LagProbe;
-use super::worker_context::WorkerContext;
-use super::{WorkerError, send_to_coordinator};
+use super::worker_context::{WorkerContext, send_to_coordinator};
 use crate::resource_usage;
 use crate::results::latency::SerializableHistogram;
 use crate::worker_protocol::{ProgressReport, WorkerMessage, WorkerTotals};

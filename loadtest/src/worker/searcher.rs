@@ -1,6 +1,6 @@
 //! A supervisor who searches for a new message until the search finds it, and then for the next.
 
-use super::WorkerError;
+use super::error::WorkerError;
 use super::worker_context::{RunStage, SearchedMessage, WorkerContext};
 use crate::results::{CountedEvent, MeasuredLatency};
 use crate::test_accounts::StaffLogin;

@@ -1,6 +1,6 @@
 //! Connects simulated users: gets their tokens and opens their sessions.
 
-use super::WorkerError;
+use super::error::WorkerError;
 use super::worker_context::{RunStage, WorkerContext};
 use crate::random::ReproducibleRandom;
 use crate::results::CountedEvent;

@@ -1,6 +1,6 @@
 //! A supervisor who watches some of the conversations and writes nothing.
 
-use super::WorkerError;
+use super::error::WorkerError;
 use super::session_factory::{SessionFactory, VirtualUserId};
 use super::worker_context::{GaugeGuard, RunStage, WorkerContext};
 use super::workspace::{OpenPage, OpenWorkspace, drive_workspace, flush_workspace};

@@ -2,15 +2,16 @@
 //! as planned.
 
 use super::agent::VirtualAgent;
+use super::error::WorkerError;
 use super::idle_visitor::keep_idle_visitor_connected;
 use super::inbox_work::work_in_inbox;
+use super::precise_timer::sleep_until_if_set;
 use super::searcher::VirtualSearcher;
 use super::session_factory::SessionFactory;
 use super::supervisor::VirtualSupervisor;
 use super::visitor::run_visit;
 use super::webhook_receiver::WebhookReceiver;
 use super::worker_context::{RunStage, WorkerContext};
-use super::{WorkerError, sleep_until_if_set};
 use crate::load_plan::RunTimeRange;
 use crate::results::CountedEvent;
 use crate::scenario::MessagePace;

@@ -1,8 +1,8 @@
 //! The common part of visitors and agents: a connection, conversations, planned actions, and
 //! requests without an answer. Requests that are ready are sent together.
 
-use super::WorkerError;
 use super::action_schedule::{ActionSchedule, UserAction};
+use super::error::WorkerError;
 use super::user_conversation::{NextMessage, UserConversation};
 use super::worker_context::{RunStage, WorkerContext};
 use crate::message_audit::AuditFindings;

@@ -2,10 +2,11 @@
 
 use super::action_schedule::UserAction;
 use super::disconnect_times::schedule_leaving_and_disconnects;
+use super::error::WorkerError;
+use super::precise_timer::sleep_until_if_set;
 use super::session_factory::{SessionFactory, VirtualUserId};
 use super::virtual_user::{UnansweredRequest, VirtualUser};
 use super::worker_context::{GaugeGuard, RunStage, WorkerContext};
-use super::{WorkerError, sleep_until_if_set};
 use crate::load_plan::RunTimeRange;
 use crate::message_payload::{ChatSide, MAX_HEADER_BYTES};
 use crate::results::{CountedEvent, MeasuredLatency};

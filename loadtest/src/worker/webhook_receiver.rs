@@ -1,6 +1,6 @@
 //! Receives a site's webhook on this machine, and measures how far it is behind the messages.
 
-use super::WorkerError;
+use super::error::WorkerError;
 use super::worker_context::{RunStage, WorkerContext};
 use crate::message_payload::MessagePayload;
 use crate::results::{CountedEvent, MeasuredLatency};

@@ -2,7 +2,6 @@
 
 use super::api_connections::ApiConnections;
 use super::precise_timer::PreciseTimer;
-use super::send_to_coordinator;
 use crate::load_plan::LoadPlan;
 use crate::measurements::MeasurementRecorder;
 use crate::message_audit::{AuditFindings, ParticipantRecord};
@@ -186,4 +185,12 @@ impl Drop for GaugeGuard<'_> {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::Relaxed);
     }
+}
+
+pub(super) async fn send_to_coordinator(
+    reports: &mpsc::Sender<WorkerMessage>,
+    message: WorkerMessage,
+) {
+    // Fails only when the coordinator has ended; then the next message ends the worker.
+    let _ = reports.send(message).await;
 }

@@ -19,15 +19,9 @@ use frontdesk_runtime::clock::Clock;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::sync::watch;
 
 pub(crate) use frontdesk_rpc::with_deadline;
-
-/// The time limit of a call to another role.
-pub(crate) const CALL_DEADLINE: Duration = Duration::from_secs(5);
-/// The time limit for the answer to a command. Owners have a shorter limit of their own.
-pub(crate) const COMMAND_DEADLINE: Duration = Duration::from_secs(10);
 
 /// Checks whether the process can serve. `Err` names the part that cannot.
 pub type ReadinessCheck = Arc<dyn Fn() -> BoxFuture<'static, Result<(), String>> + Send + Sync>;

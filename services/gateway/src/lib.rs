@@ -32,8 +32,9 @@ pub use identity::oidc::check_oidc_provider;
 pub use identity::tokens::{TokenKeyError, check_token_keys};
 pub use live::delivery::direct_delivery::{DirectDeliveryFallbackBus, count_presence_rejoins};
 pub use live::open_connections::connection_inspector::{
-    ConnectionInspector, ConnectionStateStatistics, ConversationReader, SlowReader,
+    ConnectionInspector, ConnectionStateStatistics, SlowReader,
 };
+pub use live::registry::ConversationReader;
 pub use live::worker_tick::wait_for_tick_if_busy;
 pub use server::{Gateway, GatewayStartError, RunningGateway, TokenKeyring};
 pub use settings::{

@@ -1,24 +1,23 @@
 //! Starts and stops a gateway.
 
-use crate::admission::AdmissionState;
 use crate::admission::health::grpc_health_service;
-use crate::admission::listener;
 use crate::admission::media_types::accept_grpc_and_grpc_web;
 use crate::admission::peer_address::PeerAddress;
+use crate::admission::{AdmissionState, listener};
 use crate::api::{self, ApiState};
 use crate::deps::GatewayDeps;
-use crate::identity::IdentityState;
-use crate::identity::oidc;
 use crate::identity::tokens::{TokenIssuer, TokenKeyError};
+use crate::identity::{IdentityState, oidc};
 use crate::live::LiveState;
 use crate::live::open_connections::connection_inspector::ConnectionInspector;
 use crate::live::open_connections::drain;
 use crate::live::transports::grpc::GrpcChatService;
 use crate::pages::PagesState;
-use crate::routes;
 use crate::settings::{GatewaySettings, TokenKey};
+use crate::{live, routes};
 use axum::middleware::{from_fn, map_request};
 use axum::{Extension, Router};
+use frontdesk_desk_rpc::api_methods::SchemaError;
 use frontdesk_proto::FILE_DESCRIPTOR_SET;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_rpc::tls::{TlsError, TlsFiles, TlsIdentity};
@@ -64,6 +63,12 @@ pub enum GatewayStartError {
     /// A method of the API is declared incompletely, or the schema cannot be published.
     #[error("the schema of the API is not usable: {0}")]
     Schema(String),
+}
+
+impl From<SchemaError> for GatewayStartError {
+    fn from(error: SchemaError) -> Self {
+        Self::Schema(error.0)
+    }
 }
 
 fn listen_advice(error: &io::Error) -> &'static str {
@@ -129,8 +134,7 @@ fn start_tasks(
 ) -> Result<(Arc<ApiState>, Router), GatewayStartError> {
     let oidc = oidc::create_oidc_client(&settings).map_err(GatewayStartError::Oidc)?;
     let identity = IdentityState::new(AdmissionState::new(settings, deps), token_issuer, oidc);
-    let shared = ApiState::start(PagesState::new(LiveState::start(identity)))
-        .map_err(|e| GatewayStartError::Schema(e.0))?;
+    let shared = ApiState::start(PagesState::new(live::start_layer(identity)))?;
     let router = build_gateway_router(&shared).inspect_err(|_| shared.stopping.cancel())?;
     Ok((shared, router))
 }

@@ -2,8 +2,8 @@
 //! sends its next message only after an acknowledgement and a received message. Otherwise a system
 //! that acknowledges faster than it delivers would be flooded.
 
+use super::comparison_load::ComparisonLoad;
 use super::pair_side::PairSide;
-use super::{ComparisonLoad, DriverCounters, DriverPhase};
 use crate::ComparisonResult;
 use crate::client_protocol::{ClientEvent, ClientProtocol};
 use crate::message_label::MessageLabel;
@@ -12,6 +12,7 @@ use futures::{FutureExt as _, SinkExt as _, StreamExt as _};
 use http::{HeaderValue, Uri, header};
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 use tokio::net::TcpStream;
@@ -164,4 +165,23 @@ impl<P: ClientProtocol> DriverConnection<P> {
             self.counters.sent_messages.fetch_add(1, Relaxed);
         }
     }
+}
+
+/// The phase that all connections follow.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum DriverPhase {
+    Connecting,
+    Sending,
+    /// No new messages; those in transit still arrive.
+    Draining,
+    Finished,
+}
+
+/// Counters shared by all connections.
+#[derive(Debug, Default)]
+pub(super) struct DriverCounters {
+    pub(super) ready_sides: AtomicU64,
+    pub(super) sent_messages: AtomicU64,
+    pub(super) acknowledged_messages: AtomicU64,
+    pub(super) received_messages: AtomicU64,
 }

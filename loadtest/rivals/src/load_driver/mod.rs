@@ -2,6 +2,7 @@
 //! answered, and every message is checked at the end. This closed model saturates a system, so
 //! latencies have no meaning here.
 
+mod comparison_load;
 mod driver_connection;
 mod pair_side;
 
@@ -11,7 +12,8 @@ use self::driver_connection::DriverConnection;
 use self::pair_side::PairSide;
 use crate::ComparisonResult;
 use crate::client_protocol::{ClientProtocol, PlannedClient};
-use frontdesk_loadtest::message_payload::ChatSide;
+pub use comparison_load::ComparisonLoad;
+use driver_connection::{DriverCounters, DriverPhase};
 use frontdesk_loadtest::resource_usage::{self, CpuTimeShares, MachineCpuTime};
 use serde::Serialize;
 use std::collections::HashMap;
@@ -32,43 +34,6 @@ const DUPLICATE_WAIT: Duration = Duration::from_millis(300);
 const SUBSCRIPTION_WAIT: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The same load for every system.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-pub struct ComparisonLoad {
-    pub pairs: u32,
-    /// Each agent has one connection and an equal part of the pairs.
-    pub agents: usize,
-    /// Messages that each side may have in transit or unacknowledged.
-    pub unacknowledged_window: u32,
-    /// Length of each text.
-    pub message_bytes: usize,
-    /// Time at the beginning that is not measured.
-    pub warm_up: Duration,
-    pub measured_time: Duration,
-    /// After the measurement, the last messages must arrive within this time.
-    pub arrival_timeout: Duration,
-}
-
-impl ComparisonLoad {
-    fn agent_of_pair(&self, pair: u32) -> usize {
-        pair as usize % self.agents
-    }
-
-    /// Side, agent and pairs of each connection. The agents come first.
-    fn planned_connections(&self) -> impl Iterator<Item = (ChatSide, usize, Vec<u32>)> {
-        let pairs_of =
-            |agent| (0..self.pairs).filter(|pair| self.agent_of_pair(*pair) == agent).collect();
-        let agents = (0..self.agents).map(move |agent| (ChatSide::Agent, agent, pairs_of(agent)));
-        let visitor = |pair| (ChatSide::Visitor, self.agent_of_pair(pair), vec![pair]);
-        agents.chain((0..self.pairs).map(visitor))
-    }
-
-    /// Two for each pair.
-    fn pair_side_count(&self) -> u64 {
-        u64::from(self.pairs) * 2
-    }
-}
-
 #[derive(Debug, Clone, Serialize)]
 pub struct DriverResult {
     /// Length of the measurement.
@@ -82,25 +47,6 @@ pub struct DriverResult {
     pub machine_cpu_shares: CpuTimeShares,
     /// Errors of the whole run, not only of the measurement.
     pub delivery_errors: DeliveryErrors,
-}
-
-/// The phase that all connections follow.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum DriverPhase {
-    Connecting,
-    Sending,
-    /// No new messages; those in transit still arrive.
-    Draining,
-    Finished,
-}
-
-/// Counters shared by all connections.
-#[derive(Debug, Default)]
-struct DriverCounters {
-    ready_sides: AtomicU64,
-    sent_messages: AtomicU64,
-    acknowledged_messages: AtomicU64,
-    received_messages: AtomicU64,
 }
 
 type ConnectionTasks = JoinSet<ComparisonResult<Vec<PairSide>>>;

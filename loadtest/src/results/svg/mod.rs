@@ -4,14 +4,11 @@
 pub(crate) mod axis_scale;
 mod path_data;
 
-pub(crate) use path_data::value_range;
+pub(crate) use path_data::{PlotPoint, value_range};
 
 use crate::results::PhaseResult;
 use axis_scale::AxisScale;
 use maud::{Markup, html};
-
-/// Horizontal position and value; `None` is a gap.
-pub(crate) type PlotPoint = (f64, Option<f64>);
 
 /// The same for all plots, so that plots over time align below each other.
 const PLOT_WIDTH: f64 = 1_000.0;

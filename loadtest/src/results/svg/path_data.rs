@@ -1,7 +1,6 @@
 //! Converts the points of a plot to SVG path data. Gaps remain, and a line with more points than
 //! the plot has pixels keeps its peaks.
 
-use super::PlotPoint;
 use std::fmt::Write as _;
 
 /// Positions in a plot; `None` is a gap.
@@ -70,6 +69,9 @@ pub(crate) fn value_range<'a>(
     let values = points.into_iter().filter_map(|(_, value)| value.filter(|v| v.is_finite()));
     values.map(|value| (value, value)).reduce(|all, next| (all.0.min(next.0), all.1.max(next.1)))
 }
+
+/// Horizontal position and value; `None` is a gap.
+pub(crate) type PlotPoint = (f64, Option<f64>);
 
 #[cfg(test)]
 mod tests {

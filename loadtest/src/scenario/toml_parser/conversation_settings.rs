@@ -1,7 +1,9 @@
 //! Converts a scenario's settings for conversations.
 
-use super::value_checks::{RawDistribution, convert_distribution, validate_number, validate_share};
-use super::{ErrorAtPosition, ParseResult};
+use super::value_checks::{
+    ErrorAtPosition, ParseResult, RawDistribution, convert_distribution, validate_number,
+    validate_share,
+};
 use crate::scenario::{ArrivalPattern, ConversationSettings, MAX_MESSAGE_BYTES, MessagePace};
 use serde::Deserialize;
 use std::time::Duration;

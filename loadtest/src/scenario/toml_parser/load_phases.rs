@@ -1,7 +1,6 @@
 //! Converts the phases of a scenario and their load levels.
 
-use super::value_checks::{validate_number, validate_share};
-use super::{ErrorAtPosition, MAX_RUN_SECONDS, ParseResult};
+use super::value_checks::{ErrorAtPosition, ParseResult, validate_number, validate_share};
 use crate::results::PhaseKind;
 use crate::scenario::{LoadLevel, LoadPhase};
 use serde::Deserialize;
@@ -99,3 +98,6 @@ fn convert_load_level(
     }
     Ok(level)
 }
+
+/// A run may last up to a week.
+pub(super) const MAX_RUN_SECONDS: u32 = 7 * 24 * 3_600;

@@ -16,27 +16,23 @@ use crate::fault_injection::PlannedFault;
 use crate::results::{RunPurpose, Threshold};
 use conversation_settings::{RawConversationSettings, convert_conversation_settings};
 use frontdesk_client::Transport;
-use load_phases::{RawPhase, convert_phase};
+use load_phases::{MAX_RUN_SECONDS, RawPhase, convert_phase};
 use serde::Deserialize;
 use site_settings::{RawSiteSettings, convert_site_settings};
 use std::collections::BTreeMap;
-use std::ops::Range;
 use std::time::Duration;
 use toml::Spanned;
-use value_checks::{RawDistribution, convert_distribution, validate_number, validate_share};
+use value_checks::{
+    ErrorAtPosition, ParseResult, RawDistribution, convert_distribution, validate_number,
+    validate_share,
+};
 
-/// A run may last up to a week.
-const MAX_RUN_SECONDS: u32 = 7 * 24 * 3_600;
 /// Default time limit of a fault command, in seconds.
 const DEFAULT_FAULT_TIME_LIMIT_SECONDS: f64 = 30.0;
 
 /// Line number and reason of an error.
 pub(super) type LineError = (usize, String);
 
-/// An error at a position in the text.
-struct ErrorAtPosition(Range<usize>, String);
-
-type ParseResult<T> = Result<T, ErrorAtPosition>;
 type TransportShares = Option<Spanned<BTreeMap<Transport, f64>>>;
 
 #[derive(Deserialize)]

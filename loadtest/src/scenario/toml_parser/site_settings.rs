@@ -1,7 +1,6 @@
 //! Converts a scenario's settings for the site.
 
-use super::ParseResult;
-use super::value_checks::validate_number;
+use super::value_checks::{ParseResult, validate_number};
 use crate::scenario::SiteSettings;
 use serde::Deserialize;
 use std::time::Duration;

@@ -1,9 +1,8 @@
 //! Checks the limits of numbers, shares and distributions.
 
-use super::{ErrorAtPosition, ParseResult};
 use crate::scenario::ValueDistribution;
 use serde::Deserialize;
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 use toml::Spanned;
 
 #[derive(Deserialize, Clone)]
@@ -93,3 +92,8 @@ pub(super) fn convert_distribution(
         format!("the values of {name} must be in ascending order, from {least} to {most}"),
     ))
 }
+
+/// An error at a position in the text.
+pub(super) struct ErrorAtPosition(pub(super) Range<usize>, pub(super) String);
+
+pub(super) type ParseResult<T> = Result<T, ErrorAtPosition>;

@@ -5,6 +5,7 @@ use crate::tls::AlpnProtocol;
 use bytes::Bytes;
 use http::{Request, Response, header};
 use http_body_util::{BodyExt as _, Full, Limited};
+use hyper::client::conn::http1::SendRequest;
 use hyper_util::rt::TokioIo;
 use std::io;
 use std::time::Duration;
@@ -30,7 +31,8 @@ pub(crate) async fn post(
     let (mut sender, connection) =
         hyper::client::conn::http1::handshake(stream).await.map_err(io::Error::other)?;
     let answering = async {
-        let response = sender.send_request(request).await.map_err(io::Error::other)?;
+        let response =
+            SendRequest::send_request(&mut sender, request).await.map_err(io::Error::other)?;
         let (head, body) = response.into_parts();
         let body = Limited::new(body, MAX_ANSWER_BYTES).collect().await;
         Ok(Response::from_parts(head, body.map_err(io::Error::other)?.to_bytes()))

@@ -3,7 +3,7 @@
 //! The other limits count requests and bytes. Some input costs time without being either: pings of
 //! HTTP/2, empty WebSocket fragments, or a batch that is only padding. This limit covers all of it.
 
-use crate::admission::AdmissionState;
+use super::state::AdmissionState;
 use crate::admission::peer_address::PeerAddress;
 use frontdesk_core::limits::{LimitExceeded, Resource};
 use std::cell::Cell;

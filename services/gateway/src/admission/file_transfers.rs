@@ -1,6 +1,6 @@
 //! The rules that uploads and downloads have in common.
 
-use crate::admission::AdmissionState;
+use super::state::AdmissionState;
 use crate::admission::limiter::LimitPermit;
 use crate::deps::{FileChunks, with_deadline};
 use frontdesk_core::limits::{Requester, Resource};

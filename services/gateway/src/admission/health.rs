@@ -1,9 +1,8 @@
 //! Health checks for load balancers, over HTTP and as `grpc.health.v1`. Metrics must not be served
 //! here, because every client could read them.
 
-use crate::admission::AdmissionState;
+use super::state::AdmissionState;
 use crate::admission::listener::CHAT_METHOD_PATH;
-use crate::deps::CALL_DEADLINE;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
@@ -19,6 +18,8 @@ use tonic_health::pb::{HealthCheckRequest, HealthCheckResponse};
 const WATCH_INTERVAL: Duration = Duration::from_secs(1);
 /// A request has only the name of a service.
 const MAX_HEALTH_REQUEST_BYTES: usize = 1024;
+/// The process counts as not ready if its checks take longer.
+const READINESS_DEADLINE: Duration = Duration::from_secs(5);
 
 pub(super) async fn serve_liveness() -> &'static str {
     "ok\n"
@@ -36,7 +37,7 @@ async fn check_readiness(shared: &AdmissionState) -> Result<(), String> {
     if shared.is_draining() {
         return Err("stopping".into());
     }
-    let checked = tokio::time::timeout(CALL_DEADLINE, (shared.deps.check_readiness)()).await;
+    let checked = tokio::time::timeout(READINESS_DEADLINE, (shared.deps.check_readiness)()).await;
     let checked = checked.unwrap_or_else(|_| Err("a check timed out".into()));
     checked.map_err(|part| format!("not ready: {part}"))
 }

@@ -1,9 +1,7 @@
-//! The way of every call, whatever its transport: the caller, the budget, the form of the request,
-//! the audit log, and then the handler or the desk.
+//! The first half of every call, whatever its transport: it checks the caller and the budget, and
+//! produces the `Call` that a handler gets.
 
-use super::ApiState;
-use super::request_check::check_request;
-use super::streams::{AnswerStream, StreamPermit};
+use super::state::ApiState;
 use crate::admission::call_rejection::CallRejection;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
@@ -14,7 +12,7 @@ use crate::identity::page_origins::{CallingPage, check_page_origin, page_rejecte
 use crate::identity::sign_in::ClientDevice;
 use crate::identity::tokens::VerifiedToken;
 use crate::live::requests::conversation_editor::ConversationEditor;
-use axum::http::{HeaderMap, HeaderValue, Method};
+use axum::http::{HeaderMap, Method};
 use derive_more::Deref;
 use frontdesk_core::conversation::COLLABORATOR_REJECTION;
 use frontdesk_core::ids::SiteId;
@@ -24,25 +22,11 @@ use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::api_methods::ApiMethod;
 use frontdesk_desk_rpc::convert::enums::scope_from_proto;
-use frontdesk_desk_rpc::desk::SAVING_DEADLINE;
-use frontdesk_desk_rpc::desk_api::ForwardedCall;
 use frontdesk_proto::v1::{ApiKeyScope, Budget, CallRules, Callers};
 use frontdesk_rpc::ApiError;
-use frontdesk_runtime::FairTurn;
-use frontdesk_runtime::changes::Spread;
 use prost_reflect::{DynamicMessage, SerializeOptions};
 use serde_json::{Value, json};
 use std::sync::Arc;
-use std::time::Duration;
-
-/// Marks the answer to a saved change that a process has not confirmed in time.
-const STILL_SPREADING_HEADER: &str = "frontdesk-still-spreading";
-
-/// The messages are Protobuf.
-pub(super) enum Answer {
-    Message(Vec<u8>, HeaderMap),
-    Stream(AnswerStream),
-}
 
 /// A call that needs no token. Its handler draws on the budgets, and checks `page` if the method
 /// has `cross_origin`.
@@ -60,7 +44,7 @@ pub(super) struct PublicCall {
 pub(super) struct Call {
     #[deref(forward)]
     pub(super) gateway: Arc<ApiState>,
-    method: &'static ApiMethod,
+    pub(super) method: &'static ApiMethod,
     pub(super) peer: PeerAddress,
     pub(super) device: ClientDevice,
     pub(super) token: VerifiedToken,
@@ -86,43 +70,6 @@ pub(super) async fn admit_call(
             AdmittedCall::Public(PublicCall::admit(gateway, method, peer, headers)?)
         }
         _ => AdmittedCall::SignedIn(Call::admit(gateway, method, peer, headers).await?.into()),
-    })
-}
-
-/// `request` is Protobuf.
-pub(super) async fn answer_call(
-    gateway: &ApiState,
-    method: &ApiMethod,
-    call: AdmittedCall,
-    request: Vec<u8>,
-) -> Result<Answer, CallRejection> {
-    let handlers = &gateway.handlers;
-    let path = method.grpc_path.as_str();
-    if let AdmittedCall::SignedIn(call) = &call {
-        call.spend_written_bytes(request.len())?;
-    }
-
-    let fields = check_request(method, &request)?;
-    let call = match call {
-        AdmittedCall::SignedIn(call) => *call,
-        AdmittedCall::Public(call) => {
-            let handler = handlers.public.find_handler(path);
-            let handler = handler.ok_or_else(|| ApiError::Unimplemented(path.into()))?;
-            return Ok(Answer::Message(handler(call, request).await?, HeaderMap::new()));
-        }
-    };
-
-    if let Some(handler) = handlers.streams.get(path) {
-        let permit = StreamPermit::admit_stream(&call)?;
-        call.audit_by_rule(&fields).await?;
-        return Ok(Answer::Stream(permit.forward_until_token_ends(handler(call, request).await?)));
-    }
-
-    call.audit_by_rule(&fields).await?;
-    drop(fields);
-    Ok(match handlers.signed_in.find_handler(path) {
-        Some(handler) => Answer::Message(handler(call, request).await?, HeaderMap::new()),
-        None => call.forward_to_desk(request).await?,
     })
 }
 
@@ -188,7 +135,7 @@ impl Call {
     }
 
     /// Needs no rule, so a new method cannot forget it. An import brings the texts of years.
-    fn spend_written_bytes(&self, bytes: usize) -> Result<(), ApiError> {
+    pub(super) fn spend_written_bytes(&self, bytes: usize) -> Result<(), ApiError> {
         if self.method.verb == Method::GET || self.method.rules.scope() == ApiKeyScope::Import {
             return Ok(());
         }
@@ -220,7 +167,7 @@ impl Call {
         audit::record_action(self, self.site(), self.author.clone(), action, subject, details).await
     }
 
-    async fn audit_by_rule(&self, request: &DynamicMessage) -> Result<(), ApiError> {
+    pub(super) async fn audit_by_rule(&self, request: &DynamicMessage) -> Result<(), ApiError> {
         let Some(rule) = self.method.rules.audit.as_ref().filter(|rule| !rule.by_handler) else {
             return Ok(());
         };
@@ -229,41 +176,6 @@ impl Call {
         let fields = fields.map_err(|error| ApiError::InvalidArgument(error.to_string()))?;
         let details = rule.details.iter().map(|name| (name.clone(), json!(fields[name])));
         self.audit(self.site().to_string(), Value::Object(details.collect())).await
-    }
-
-    /// The other budgets limit their calls already.
-    async fn take_turn_if_read(&self) -> Result<Option<FairTurn>, ApiError> {
-        let method: &'static ApiMethod = self.method;
-        let is_unlimited = matches!(method.rules.budget(), Budget::Unspecified | Budget::Lists);
-        if method.verb != Method::GET || !is_unlimited {
-            return Ok(None);
-        }
-        self.read_turns.admit_read(method.grpc_path.as_str(), self.site()).await.map(Some)
-    }
-
-    async fn forward_to_desk(&self, request: Vec<u8>) -> Result<Answer, ApiError> {
-        let _turn = self.take_turn_if_read().await?;
-        let timeout = match self.method.rules.timeout_seconds {
-            0 => SAVING_DEADLINE,
-            seconds => Duration::from_secs(seconds.into()),
-        };
-        let call = self.deps.desk_api.answer_forwarded_call(ForwardedCall {
-            method: self.method.grpc_path.clone(),
-            request,
-            caller: self.caller().clone(),
-            sign_in: self.token.basis.sign_in_id(),
-            author: self.author.clone(),
-            audit_action: self.method.audit_action.clone(),
-            random_bytes: rand::random(),
-            timeout,
-        });
-        let answer = call.await?;
-
-        let mut headers = HeaderMap::new();
-        if answer.spread() == Spread::StillSpreading {
-            headers.insert(STILL_SPREADING_HEADER, HeaderValue::from_static("true"));
-        }
-        Ok(Answer::Message(answer.into_result()?, headers))
     }
 }
 

@@ -1,11 +1,11 @@
 //! The routes of messengers. The courier checks a platform's signature, so the gateway only limits
 //! the request and passes it on unchanged.
 
+use super::state::ApiState;
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
 use crate::admission::route_list::RouteList;
 use crate::admission::small_bodies::read_limited_body;
-use crate::api::ApiState;
 use crate::identity::http_callers::authenticate_request;
 use crate::pages::files::attachments::serve_linked_file;
 use axum::Extension;

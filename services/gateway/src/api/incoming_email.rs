@@ -1,9 +1,9 @@
 //! `POST /v1/email`: a mail server hands over one email. It must get a success only after the email
 //! is stored, and 413 or 422 only if another attempt cannot help.
 
+use super::state::ApiState;
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
-use crate::api::ApiState;
 use crate::identity::http_callers::authenticate_request;
 use crate::identity::tokens::VerifiedToken;
 use crate::pages::files::upload_body::unfinished_upload_error;
@@ -52,8 +52,7 @@ pub(crate) async fn serve_incoming_email(
     let _place = shared.limiter.hold(Resource::EmailUploads, &requester, 1)?;
     let reading = timeout(BODY_DEADLINE, read_email_body(&shared, &requester, body));
     let email = reading.await.map_err(|_| unfinished_upload_error())??;
-    let call = shared.deps.courier.incoming_email.receive_email(&caller.site, email);
-    let receipt = call.await?;
+    let receipt = shared.deps.courier.incoming_email.receive_email(&caller.site, email).await?;
     let outcome: &str = (&receipt).into();
     let answer = match receipt {
         EmailReceipt::Started(id) | EmailReceipt::Continued(id) => {

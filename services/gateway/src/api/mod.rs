@@ -6,11 +6,11 @@
 //! from them. This is our own code, because the libraries are proxies in front of a gRPC server, or
 //! ignore the declared paths.
 //!
-//! For each call, `calls` checks the caller and the budget, rejects unknown fields, and writes the
-//! audit entry. It then forwards the request unchanged to a desk, with the one call of `DeskApi`.
-//! The desk finds the handler by the type of the request, in the folder of its feature. The gateway
-//! answers a method itself only if `handlers` has it. A live frame and the method for the same
-//! change share their commands, access check and audit entry
+//! For each call, `calls` checks the caller and the budget. `answering` then rejects unknown
+//! fields, writes the audit entry, and forwards the request unchanged to a desk, with the one call
+//! of `DeskApi`. The desk finds the handler by the type of the request, in the folder of its
+//! feature. The gateway answers a method itself only if `handlers` has it. A live frame and the
+//! method for the same change share their commands, access check and audit entry
 //! (`live/requests/conversation_editor.rs`).
 //!
 //! Two lists guard the data that leaves the desk. `DISCLOSURES` in `frontdesk_core::audit` names
@@ -18,6 +18,7 @@
 //! that returns events. The desk's `configuration/key_limits.rs` names the settings that an API key
 //! may change.
 
+mod answering;
 #[cfg(test)]
 mod budget_tests;
 mod calls;
@@ -32,6 +33,8 @@ mod over_grpc;
 mod over_http;
 pub(crate) mod request_check;
 mod rule_counter;
+mod site_teams;
+mod state;
 mod streams;
 #[cfg(test)]
 mod tests;
@@ -41,33 +44,22 @@ pub(crate) use over_grpc::grpc_routes;
 use crate::admission::route_list::RouteList;
 use crate::pages::PagesState;
 use axum::routing::any;
-use derive_more::Deref;
-use frontdesk_desk_rpc::api_methods::{ApiMethod, SchemaError, api_methods};
+use frontdesk_desk_rpc::api_methods::{SchemaError, api_methods};
 use frontdesk_runtime::with_clone;
-use handlers::Handlers;
 use over_http::HttpMethods;
-use rule_counter::{RuleCounter, flush_rule_counts_regularly};
+pub(crate) use state::ApiState;
 use std::sync::Arc;
-
-#[derive(Deref)]
-pub(crate) struct ApiState {
-    #[deref(forward)]
-    pub(crate) pages: Arc<PagesState>,
-    pub(crate) methods: &'static [ApiMethod],
-    handlers: Handlers,
-    rule_counter: RuleCounter,
-    site_teams: handlers::widget::SiteTeams,
-}
 
 impl ApiState {
     /// Starts the layer's task. It ends when `stopping` is cancelled.
     pub(crate) fn start(pages: Arc<PagesState>) -> Result<Arc<Self>, SchemaError> {
         let methods = api_methods()?;
-        let handlers = Handlers::for_methods(methods)?;
+        handlers::check_handlers(methods)?;
         let (rule_counter, site_teams) = Default::default();
-        let api = Arc::new(Self { pages, methods, handlers, rule_counter, site_teams });
-        api.tasks
-            .spawn_isolated("gateway.rule_counts", with_clone(&api, flush_rule_counts_regularly));
+        let api = Arc::new(Self { pages, methods, rule_counter, site_teams });
+        let flush =
+            with_clone(&api, |api| async move { api.rule_counter.flush_regularly(&api).await });
+        api.tasks.spawn_isolated("gateway.rule_counts", flush);
         Ok(api)
     }
 }

@@ -1,8 +1,9 @@
 //! Serves the methods of the schema over gRPC and gRPC-Web. This module allows nothing.
 
-use super::ApiState;
-use super::calls::{Answer, admit_call, answer_call};
+use super::answering::{CallAnswer, answer_call};
+use super::calls::admit_call;
 use super::request_check::max_request_bytes;
+use super::state::ApiState;
 use crate::admission::call_rejection::CallRejection;
 use crate::admission::call_traces::trace_grpc_call;
 use crate::admission::media_types::accept_grpc_and_grpc_web;
@@ -61,13 +62,13 @@ async fn answer_message(
     let missing =
         || CallRejection::from(ApiError::InvalidArgument("the request is missing".into()));
     let request = requests.message().await?.ok_or_else(missing)?;
-    match answer_call(&gateway, method, call, request.into()).await? {
-        Answer::Message(answer, headers) => {
+    match answer_call(method, call, request.into()).await? {
+        CallAnswer::Message(answer, headers) => {
             let mut response = tonic::Response::new(stream::iter([Ok(answer.into())]).boxed());
             *response.metadata_mut() = MetadataMap::from_headers(headers);
             Ok(response)
         }
-        Answer::Stream(stream) => {
+        CallAnswer::Stream(stream) => {
             let messages = stream.messages.map_ok(Bytes::from);
             let messages = messages.map_err(|error| Status::from(CallRejection::from(error)));
             let mut response = tonic::Response::new(messages.boxed());

@@ -1,9 +1,10 @@
 //! Serves the methods of the schema as HTTP routes with JSON. This module allows nothing.
 
-use super::ApiState;
-use super::calls::{Answer, admit_call, answer_call};
+use super::answering::{CallAnswer, answer_call};
+use super::calls::admit_call;
 use super::json_requests::{encode_http_request, match_path};
 use super::request_check::max_request_bytes;
+use super::state::ApiState;
 use super::streams::AnswerStream;
 use crate::admission::call_rejection::CallRejection;
 use crate::admission::call_traces::trace_http_call;
@@ -77,12 +78,12 @@ async fn serve_method(
     let body = read_limited_body(body, max_request_bytes(method)).await?;
     let request = encode_http_request(method, &head.uri, &body)?;
     drop(body);
-    Ok(match answer_call(&gateway, method, call, request).await? {
-        Answer::Message(answer, headers) => {
+    Ok(match answer_call(method, call, request).await? {
+        CallAnswer::Message(answer, headers) => {
             (headers, json_response(StatusCode::OK, &decode_answer(method, &answer)?))
                 .into_response()
         }
-        Answer::Stream(stream) => stream_json_lines(method, stream),
+        CallAnswer::Stream(stream) => stream_json_lines(method, stream),
     })
 }
 

@@ -1,12 +1,11 @@
 //! Adds up counts of goals, invitations and canned replies, and passes them to `desk` regularly.
 //! Counts may be lost when `desk` is away, but they are never stored twice.
 
-use crate::api::ApiState;
+use crate::admission::AdmissionState;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::rules::counts::{RuleCount, RuleCountKey};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -37,27 +36,27 @@ impl RuleCounter {
         }
         sites
     }
-}
 
-/// Runs until the gateway stops, and then passes on the last counts.
-pub(crate) async fn flush_rule_counts_regularly(shared: Arc<ApiState>) {
-    while shared.stopping.run_until_cancelled(sleep(FLUSH_INTERVAL)).await.is_some() {
-        flush_rule_counts(&shared).await;
+    /// Runs until the gateway stops, and then passes on the last counts.
+    pub(crate) async fn flush_regularly(&self, shared: &AdmissionState) {
+        while shared.stopping.run_until_cancelled(sleep(FLUSH_INTERVAL)).await.is_some() {
+            self.flush_counts(shared).await;
+        }
+        self.flush_counts(shared).await;
     }
-    flush_rule_counts(&shared).await;
-}
 
-async fn flush_rule_counts(shared: &ApiState) {
-    for (site, counts) in shared.rule_counter.take_counts_by_site() {
-        if let Err(error) = shared.deps.statistics.add_rule_counts(&site, counts).await {
-            tracing::warn!(
-                event = "gateway.rule_counts_lost",
-                %site,
-                %error,
-                "failed to store counts of invitations and canned replies, dropping the last 5 s"
-            );
-            // The other sites would each wait for the same deadline.
-            return;
+    async fn flush_counts(&self, shared: &AdmissionState) {
+        for (site, counts) in self.take_counts_by_site() {
+            if let Err(error) = shared.deps.statistics.add_rule_counts(&site, counts).await {
+                tracing::warn!(
+                    event = "gateway.rule_counts_lost",
+                    %site,
+                    %error,
+                    "failed to store counts of invitations and canned replies, dropping the last 5 s"
+                );
+                // The other sites would each wait for the same deadline.
+                return;
+            }
         }
     }
 }

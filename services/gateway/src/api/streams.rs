@@ -1,8 +1,8 @@
 //! Admits and ends the streams of the API. A stream counts as a connection, and sends nothing after
 //! its token has expired or was revoked.
 
-use super::ApiState;
 use super::calls::Call;
+use super::state::ApiState;
 use crate::admission::file_transfers::DownloadPlace;
 use crate::admission::limiter::LimitPermit;
 use crate::identity::auth::check_not_revoked;

@@ -1,9 +1,8 @@
 //! Tests the way of a call: its rules, the form of its request, its errors and its streams.
 
-use super::handlers::Handlers;
 use super::request_check::check_request;
 use crate::admission::peer_address::PeerAddress;
-use crate::identity::auth::issue_account_token;
+use crate::identity::token_issuing::issue_account_token;
 use crate::testing::{GatewayFixture, HttpAnswer, send_request, test_principal};
 use axum::body::{Body, BodyDataStream};
 use axum::http::{Method, Request, StatusCode};
@@ -100,9 +99,9 @@ async fn read_lines(stream: BodyDataStream, seconds: u64) -> Vec<Value> {
 fn method_for_anybody_is_never_forwarded() {
     let is_forwarded = |method: &&ApiMethod| method.descriptor.name() == "ListApiKeys";
     let mut method = api_methods().unwrap().iter().find(is_forwarded).unwrap().clone();
-    assert!(Handlers::for_methods(std::slice::from_ref(&method)).is_ok());
+    assert!(super::handlers::check_handlers(std::slice::from_ref(&method)).is_ok());
     method.rules.set_callers(Callers::Anybody);
-    assert!(Handlers::for_methods(&[method]).is_err());
+    assert!(super::handlers::check_handlers(&[method]).is_err());
 }
 
 #[tokio::test]

@@ -1,8 +1,8 @@
 //! Checks the API keys of bots. Only the hash of a key's secret leaves this module.
 
+use super::state::IdentityState;
+use super::token_issuing::{issue_account_token, principal_of_account};
 use crate::admission::call_rejection::CallRejection;
-use crate::identity::IdentityState;
-use crate::identity::auth::{issue_account_token, principal_of_account};
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::token_lifetime;
 use crate::identity::tokens::VerifiedToken;

@@ -1,30 +1,27 @@
-//! Issues tokens and checks callers, in the same way for HTTP and gRPC.
+//! Admits visitors and checks callers, in the same way for HTTP and gRPC.
 
+use super::state::IdentityState;
+use super::token_issuing::{issue_token, principal_of_account, visitor_principal};
 use crate::admission::call_rejection::CallRejection;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::identity::IdentityState;
 use crate::identity::api_keys::{is_api_key_revoked, verify_api_key};
 use crate::identity::conversation_links::check_link_not_ended;
 use crate::identity::customers::{check_anonymous_visitors_allowed, issue_customer_token};
 use crate::identity::proof_of_work::verify_proof;
 use crate::identity::session_basis::SessionBasis;
-use crate::identity::token_lifetimes::token_lifetime;
-use crate::identity::tokens::{IssuedToken, TokenContent, VerifiedToken};
-use frontdesk_core::ids::{SiteId, VisitorId};
+use crate::identity::tokens::{TokenContent, VerifiedToken};
+use frontdesk_core::ids::VisitorId;
 use frontdesk_core::limits::start_throttle::ArrivalStep;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::principal::{Principal, UserRole};
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::time::Millis;
 use frontdesk_desk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
 use frontdesk_desk_rpc::api_keys::API_KEY_PREFIX;
-use frontdesk_proto::convert::{participant_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
-use frontdesk_proto::wire::Wire;
 use frontdesk_rpc::ApiError;
 use std::net::IpAddr;
-use std::sync::Arc;
 use uuid::Uuid;
 
 /// An expired token can still identify its visitor for this long.
@@ -114,30 +111,6 @@ pub(crate) fn admit_password_check(
     Ok(permit.inspect_err(|_| shared.login_throttle.forgive_attempt(address))?)
 }
 
-pub(crate) fn issue_account_token(
-    shared: &IdentityState,
-    account: &AgentAccount,
-    basis: &SessionBasis,
-) -> Result<v1::Token, ApiError> {
-    let principal = principal_of_account(account);
-    let grant = TokenContent { principal: &principal, basis, generation: account.token_generation };
-    issue_token(shared, grant)
-}
-
-pub(crate) fn visitor_principal(site: &SiteId, id: Uuid, name: Arc<str>) -> Principal {
-    Principal { site: site.clone(), role: UserRole::Visitor, id, name, is_bot: false }
-}
-
-pub(crate) fn principal_of_account(account: &AgentAccount) -> Principal {
-    Principal {
-        site: account.site.clone(),
-        role: account.role,
-        id: account.id.as_uuid(),
-        name: account.profile.name.clone(),
-        is_bot: account.profile.bot,
-    }
-}
-
 /// Checks a token or an API key. Rejects disabled accounts and revoked keys. Counts the call as one
 /// request of the caller.
 pub(crate) async fn authenticate_bearer(
@@ -148,8 +121,7 @@ pub(crate) async fn authenticate_bearer(
     let mut token = if bearer.starts_with(API_KEY_PREFIX) {
         verify_api_key(shared, peer.0, bearer).await?
     } else {
-        let verified = shared.token_issuer.verify(bearer, shared.now());
-        verified.map_err(|e| ApiError::Unauthenticated(e.to_string()))?
+        shared.token_issuer.verify(bearer, shared.now())?
     };
     // A token keeps the name from the time of the sign-in, and knows a bot only by its key.
     token.principal = check_not_revoked(shared, &token).await?;
@@ -203,40 +175,5 @@ pub(crate) fn parse_bearer_token(value: Option<&str>) -> Result<&str, ApiError> 
         Ok(token.trim())
     } else {
         Err(ApiError::Unauthenticated("the header `authorization: Bearer TOKEN` is missing".into()))
-    }
-}
-
-fn issue_token(shared: &IdentityState, grant: TokenContent<'_>) -> Result<v1::Token, ApiError> {
-    let lifetime = token_lifetime(&shared.settings, grant.principal.role);
-    issue_token_with_lifetime(shared, grant, shared.now(), lifetime)
-}
-
-pub(crate) fn issue_token_with_lifetime(
-    shared: &IdentityState,
-    grant: TokenContent<'_>,
-    now: Timestamp,
-    lifetime: Millis,
-) -> Result<v1::Token, ApiError> {
-    let issued = shared
-        .token_issuer
-        .issue(grant, now, lifetime)
-        .map_err(|e| ApiError::Internal(e.to_string()))?;
-    Ok(describe_token(issued, grant, now))
-}
-
-pub(super) fn describe_token(
-    issued: IssuedToken,
-    grant: TokenContent<'_>,
-    now: Timestamp,
-) -> v1::Token {
-    let principal = grant.principal;
-    v1::Token {
-        token: issued.token,
-        expires_at: Some(timestamp_to_proto(issued.expires_at)),
-        issued_at: Some(timestamp_to_proto(now)),
-        subject: Some(participant_to_proto(&principal.to_participant())),
-        site: principal.site.to_string(),
-        customer: grant.basis.customer().map(Wire::to_wire),
-        ..Default::default()
     }
 }

@@ -1,12 +1,13 @@
 //! Browser tokens prove that a client has signed in to an account before. Such a client is not
 //! delayed by wrong passwords of strangers. A browser token must never replace a password.
 
-use crate::identity::IdentityState;
-use crate::identity::tokens::{ClientTokenError, TokenIssuer};
+use super::state::IdentityState;
+use crate::identity::tokens::TokenIssuer;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_proto::v1::SignInRequest;
+use frontdesk_rpc::ApiError;
 use serde::{Deserialize, Serialize};
 
 /// Differs from the audience of all other tokens, so that neither kind is accepted as the other.
@@ -32,7 +33,7 @@ pub(crate) fn issue_browser_token(
     sign_in: &SignInRequest,
     account: &AgentAccount,
     now: Timestamp,
-) -> Result<String, ClientTokenError> {
+) -> Result<String, ApiError> {
     let exp = (now + BROWSER_TOKEN_LIFETIME).as_millis() / 1_000;
     let claims = BrowserClaims {
         aud: BROWSER_AUDIENCE.into(),

@@ -1,7 +1,7 @@
 //! Ties the token of an email's link to the address to which the email went.
 
-use super::IdentityState;
 use super::session_basis::SessionBasis;
+use super::state::IdentityState;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_rpc::ApiError;
 use ring::digest::{SHA256, digest};

@@ -1,10 +1,10 @@
 //! Signs a site's customers in with a JWT. Only an anonymous visitor's conversations may move to a
 //! customer, never those of another customer.
 
+use super::state::IdentityState;
+use super::token_issuing::{issue_token_with_lifetime, visitor_principal};
 use crate::admission::call_rejection::CallRejection;
 use crate::admission::peer_address::PeerAddress;
-use crate::identity::IdentityState;
-use crate::identity::auth::{issue_token_with_lifetime, visitor_principal};
 use crate::identity::identity_secrets::derive_valid_secrets;
 use crate::identity::identity_token::{IdentityKeys, VerifiedIdentity, verify_identity_token};
 use crate::identity::session_basis::SessionBasis;
@@ -79,9 +79,9 @@ async fn move_open_conversations(
 ) -> Result<(), ApiError> {
     let sessions = &shared.deps.sessions;
     let filter = ConversationFilter::OfVisitor(sign_in.anonymous_visitor);
-    let call =
-        sessions.list_conversation_summaries(site.clone(), filter, MAX_SEARCHED_CONVERSATIONS);
-    let mut summaries = call.await?;
+    let mut summaries = sessions
+        .list_conversation_summaries(site.clone(), filter, MAX_SEARCHED_CONVERSATIONS)
+        .await?;
     summaries.retain(|summary| !matches!(summary.phase, ConversationPhase::Resolved { .. }));
 
     for summary in summaries {

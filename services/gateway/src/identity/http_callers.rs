@@ -3,9 +3,9 @@
 use super::auth;
 use super::page_origins::{CallingPage, check_page_origin, check_sign_in_origin};
 use super::session_basis::{ConversationScope, link_of_claim_error};
+use super::state::IdentityState;
 use super::tokens::VerifiedToken;
 use crate::admission::peer_address::PeerAddress;
-use crate::identity::IdentityState;
 use axum::http::{HeaderMap, header};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;

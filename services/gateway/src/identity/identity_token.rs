@@ -69,6 +69,18 @@ pub(crate) enum IdentityTokenError {
     Claims(&'static str),
 }
 
+impl From<base64::DecodeError> for IdentityTokenError {
+    fn from(_: base64::DecodeError) -> Self {
+        Self::Malformed
+    }
+}
+
+impl From<serde_json::Error> for IdentityTokenError {
+    fn from(_: serde_json::Error) -> Self {
+        Self::Malformed
+    }
+}
+
 impl From<IdentityTokenError> for CallRejection {
     fn from(error: IdentityTokenError) -> Self {
         let reason = match error {
@@ -121,8 +133,7 @@ fn verify_jwt_signature(
         return Err(IdentityTokenError::Malformed);
     }
 
-    let tag =
-        URL_SAFE_NO_PAD.decode(encoded_signature).map_err(|_| IdentityTokenError::Malformed)?;
+    let tag = URL_SAFE_NO_PAD.decode(encoded_signature)?;
     let is_signed = match header.get("alg").and_then(Value::as_str) {
         Some("HS256") if keys.secrets.is_empty() => return Err(IdentityTokenError::NoSecret),
         Some("HS256") => keys.secrets.iter().any(|secret| {
@@ -142,8 +153,8 @@ fn verify_jwt_signature(
 }
 
 fn decode_json_part(part: &str) -> Result<JsonObject, IdentityTokenError> {
-    let bytes = URL_SAFE_NO_PAD.decode(part).map_err(|_| IdentityTokenError::Malformed)?;
-    serde_json::from_slice(&bytes).map_err(|_| IdentityTokenError::Malformed)
+    let bytes = URL_SAFE_NO_PAD.decode(part)?;
+    Ok(serde_json::from_slice(&bytes)?)
 }
 
 /// Back ends write `null` for what they do not know.

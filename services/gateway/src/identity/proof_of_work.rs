@@ -38,7 +38,7 @@ pub(crate) fn issue_challenge(
         site: site.id.clone(),
     };
     Ok(VisitorChallenge {
-        challenge: issuer.sign_claims(&claims).map_err(|e| ApiError::Internal(e.to_string()))?.0,
+        challenge: issuer.sign_claims(&claims)?.0,
         seed: claims.sub.to_string(),
         difficulty_bits: site.proof_of_work_bits.unwrap_or(0),
         expires_at: Some(timestamp_to_proto(Timestamp::from_millis(claims.exp * 1_000))),

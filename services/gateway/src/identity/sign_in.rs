@@ -1,11 +1,10 @@
 //! Signs the staff in. Each token of a person belongs to a sign-in that the desk lists and can end.
 
+use super::state::IdentityState;
+use super::token_issuing::{describe_token, principal_of_account};
 use crate::admission::call_rejection::CallRejection;
 use crate::admission::peer_address::PeerAddress;
-use crate::identity::IdentityState;
-use crate::identity::auth::{
-    admit_password_check, check_password_allowed, describe_token, principal_of_account,
-};
+use crate::identity::auth::{admit_password_check, check_password_allowed};
 use crate::identity::browser_tokens::{is_known_browser, issue_browser_token};
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::{staff_session_end, token_lifetime};
@@ -155,8 +154,7 @@ pub(crate) async fn issue_tokens_after_password(
     }
     let next =
         v1::SignInRequest { site: site.into(), email: account.email.clone(), ..Default::default() };
-    let browser_token = issue_browser_token(&shared.token_issuer, &next, &account, shared.now())
-        .map_err(|e| ApiError::Internal(e.to_string()))?;
+    let browser_token = issue_browser_token(&shared.token_issuer, &next, &account, shared.now())?;
     let token = issue_staff_token(shared, device, &account, proof).await?;
     Ok(v1::Token { browser_token, recovery_codes, ..token })
 }
@@ -191,6 +189,6 @@ pub(crate) async fn issue_staff_token(
 
     let grant = TokenContent { principal, basis, generation };
     let lifetime = token_lifetime(&shared.settings, account.role).min(expires_at.since(now));
-    let issued = shared.token_issuer.issue_in_session(grant, signed_in_at, now, lifetime);
-    Ok(describe_token(issued.map_err(|e| ApiError::Internal(e.to_string()))?, grant, now))
+    let issued = shared.token_issuer.issue_in_session(grant, signed_in_at, now, lifetime)?;
+    Ok(describe_token(issued, grant, now))
 }

@@ -11,6 +11,7 @@ use base64::engine::general_purpose::STANDARD;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::ApiError;
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use parking_lot::RwLock;
 use ring::hmac;
@@ -61,6 +62,12 @@ pub(crate) enum ClientTokenError {
     UnknownKey,
     #[error("the token's signature or audience is wrong")]
     Untrusted,
+}
+
+impl From<ClientTokenError> for ApiError {
+    fn from(error: ClientTokenError) -> Self {
+        Self::Unauthenticated(error.to_string())
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -174,7 +181,7 @@ impl TokenIssuer {
         grant: TokenContent<'_>,
         now: Timestamp,
         lifetime: Millis,
-    ) -> Result<IssuedToken, ClientTokenError> {
+    ) -> Result<IssuedToken, ApiError> {
         self.issue_in_session(grant, now, now, lifetime)
     }
 
@@ -185,7 +192,7 @@ impl TokenIssuer {
         signed_in_at: Timestamp,
         now: Timestamp,
         lifetime: Millis,
-    ) -> Result<IssuedToken, ClientTokenError> {
+    ) -> Result<IssuedToken, ApiError> {
         let TokenContent { principal, basis, generation } = grant;
         let exp = (now + lifetime).as_millis() / 1_000;
         let claims = TokenClaims {
@@ -208,13 +215,13 @@ impl TokenIssuer {
     pub(crate) fn sign_claims(
         &self,
         claims: &impl Serialize,
-    ) -> Result<(String, Arc<str>), ClientTokenError> {
+    ) -> Result<(String, Arc<str>), ApiError> {
         let keys = self.keys();
-        let key = keys.first().ok_or(ClientTokenError::UnknownKey)?;
+        let key = keys.first().ok_or_else(|| ApiError::Internal("no token key is set".into()))?;
         let mut header = Header::new(key.algorithm);
         header.kid = Some(key.kid.to_string());
         let token = encode_jwt(&header, claims, &key.signing_key)
-            .map_err(|_| ClientTokenError::Malformed)?;
+            .map_err(|error| ApiError::Internal(format!("cannot sign a token: {error}")))?;
         Ok((token, key.kid.clone()))
     }
 

@@ -1,10 +1,10 @@
 //! The page on which a customer confirms an action, if her channel has no buttons. Only `POST`
 //! changes anything, because email scanners and messengers open links.
 
+use super::state::PagesState;
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
 use crate::admission::small_bodies::read_limited_body;
-use crate::pages::PagesState;
 use crate::pages::mailbox::parse_form;
 use crate::pages::plain_page::build_plain_page;
 use axum::Extension;

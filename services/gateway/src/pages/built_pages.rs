@@ -1,7 +1,7 @@
 //! The embedded web pages, with a policy that lets no foreign code run in them.
 
+use super::state::PagesState;
 use crate::admission::http_error::{HttpError, json_response};
-use crate::pages::PagesState;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};

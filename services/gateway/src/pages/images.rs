@@ -1,7 +1,7 @@
 //! The logo and team picture of a site, and the pictures of its agents. Any page may show them.
 
+use super::state::PagesState;
 use crate::admission::http_error::HttpError;
-use crate::pages::PagesState;
 use axum::extract::{Path, State};
 use axum::http::{HeaderName, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -9,30 +9,7 @@ use bytes::Bytes;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_desk_core::images::{ImageId, ImageKey, image_media_type};
 use frontdesk_rpc::ApiError;
-use frontdesk_runtime::ExpiringCache;
-use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, ChangeTopic};
 use std::sync::Arc;
-use std::time::Duration;
-
-/// At most 16 MiB for each of the two kinds, or 128 MiB of imported pictures.
-const MAX_CACHED_IMAGES: u64 = 64;
-/// A removed image is served for at most this time.
-const MAX_CACHED_IMAGE_AGE: Duration = Duration::from_secs(600);
-
-/// Keeps the requests of visitors away from the desk.
-pub(crate) struct ImageCache {
-    uploads: ExpiringCache<ImageId, Bytes>,
-    agent_pictures: ChangeCache<AgentId, Option<Bytes>>,
-}
-
-impl ImageCache {
-    pub(super) fn new(feed: &ChangeFeed) -> Self {
-        Self {
-            uploads: ExpiringCache::new(MAX_CACHED_IMAGES, MAX_CACHED_IMAGE_AGE),
-            agent_pictures: ChangeCache::new(feed, &[ChangeTopic::Accounts], MAX_CACHED_IMAGES),
-        }
-    }
-}
 
 pub(crate) async fn serve_image(
     State(shared): State<Arc<PagesState>>,

@@ -2,9 +2,9 @@
 //! customer. It shows links for new passwords, so every request needs the key that `dev` prints. A
 //! proxy can make a stranger look like a user of this machine, so no address is trusted.
 
+use super::state::PagesState;
 use crate::admission::http_error::HttpError;
 use crate::admission::small_bodies::read_limited_body;
-use crate::pages::PagesState;
 use crate::pages::mailbox_page::{MailboxView, build_locked_page, build_mailbox_page};
 use axum::body::Body;
 use axum::extract::{Query, State};

@@ -2,50 +2,28 @@
 
 pub(crate) mod action_link;
 pub(crate) mod built_pages;
+mod demo_order_book;
 mod demo_orders;
 pub(crate) mod email_frame;
 pub(crate) mod files;
 pub(crate) mod help;
+mod image_cache;
 pub(crate) mod images;
 pub(crate) mod mailbox;
 pub(crate) mod mailbox_page;
 pub(crate) mod plain_page;
+mod state;
 pub(crate) mod transcript;
 pub(crate) mod unknown_paths;
 pub(crate) mod unsubscribe;
 pub(crate) mod widget_document;
+mod widget_document_cache;
 
 use crate::admission::route_list::RouteList;
-use crate::live::LiveState;
 use built_pages::serve_web_file;
-use demo_orders::DemoOrders;
-use derive_more::Deref;
 use files::attachments;
-use images::ImageCache;
-use parking_lot::Mutex;
+pub(crate) use state::PagesState;
 use std::sync::Arc;
-use widget_document::WidgetDocumentCache;
-
-#[derive(Deref)]
-pub(crate) struct PagesState {
-    #[deref(forward)]
-    pub(crate) live: Arc<LiveState>,
-    images: ImageCache,
-    widget_documents: WidgetDocumentCache,
-    demo_orders: Mutex<DemoOrders>,
-}
-
-impl PagesState {
-    pub(crate) fn new(live: Arc<LiveState>) -> Arc<Self> {
-        let images = ImageCache::new(live.deps.desk.change_feed());
-        Arc::new(Self {
-            live,
-            images,
-            widget_documents: WidgetDocumentCache::default(),
-            demo_orders: Mutex::default(),
-        })
-    }
-}
 
 pub(crate) fn routes(shared: Arc<PagesState>) -> RouteList {
     let for_all_origins = RouteList::traced()

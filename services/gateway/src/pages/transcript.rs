@@ -1,6 +1,7 @@
 //! `GET /v1/conversations/{id}/transcript?format=json|text&time_zone=…`: a whole conversation as
 //! its reader may see it, sent page by page.
 
+use super::state::PagesState;
 use crate::admission::file_transfers::{DownloadPlace, PROGRESS_BYTES};
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
@@ -8,8 +9,7 @@ use crate::identity::audit;
 use crate::identity::http_callers::authenticate_participant;
 use crate::identity::queue_limit::load_readable_summary;
 use crate::live::delivery::history_budget::read_page_within_budget;
-use crate::live::requests::common::history_event_to_push;
-use crate::pages::PagesState;
+use crate::live::frames::codec::history_event_to_push;
 use axum::Extension;
 use axum::body::Body;
 use axum::extract::{Path, Query, State};

@@ -2,8 +2,8 @@
 //! changes anything, because email scanners open links. Email clients send it with one click (RFC
 //! 8058).
 
+use super::state::PagesState;
 use crate::admission::http_error::HttpError;
-use crate::pages::PagesState;
 use crate::pages::plain_page::build_plain_page;
 use axum::extract::{Path, Query, State};
 use axum::http::Method;

@@ -4,7 +4,7 @@
 use crate::admission::peer_address::PeerAddress;
 use crate::api::json_requests::encode_http_request;
 use crate::api::request_check::check_request;
-use crate::identity::oidc::routes as oidc;
+use crate::identity::oidc_routes as oidc;
 use crate::live::connection::HttpMode;
 use crate::live::transports::{frames_route as frames, websocket_upgrade};
 use crate::pages::files::attachments::{content_disposition, parse_file_name as name_of};

@@ -22,7 +22,7 @@ const MAX_HOST_BYTES: usize = 260;
 fn routes_of_all_layers(shared: &Arc<ApiState>) -> RouteList {
     api::routes(shared.clone())
         .merge(pages::routes(shared.pages.clone()))
-        .merge(live::routes(shared.live.clone()))
+        .merge(live::routes(shared.transports.clone()))
         .merge(identity::routes(shared.identity.clone()))
         .merge(admission::routes(shared.admission.clone()))
 }

@@ -13,9 +13,9 @@ pub(crate) use test_client::{TestClient, hello_request, text_message};
 use crate::deps::GatewayDeps;
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::tokens::{TokenContent, TokenIssuer};
-use crate::live::delivery::registry::ReaderConnection;
 use crate::live::frames::codec::WireFormat;
 use crate::live::frames::outbox::Outbox;
+use crate::live::registry::ReaderConnection;
 use crate::server::{Gateway, RunningGateway};
 use crate::settings::{GatewaySettings, TokenAlgorithm, TokenKey};
 use base64::Engine as _;
@@ -26,6 +26,9 @@ use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_fakes::{AGENT_EMAIL, FakeDesk, FakeRoles, PASSWORD, test_supervisor_id};
 use frontdesk_desk_rpc::desk::Desk;
+use frontdesk_desk_rpc::desk_api::DeskApi;
+use frontdesk_desk_rpc::statistics::Statistics;
+use frontdesk_desk_rpc::visitor_data::VisitorData;
 use frontdesk_proto::v1::SignInRequest;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::presence::Presence;
@@ -116,9 +119,9 @@ impl GatewayFixture {
             queueing: <dyn Queueing>::with_deadlines(queueing),
             routing: <dyn Routing>::with_deadlines(routing),
             desk: <dyn Desk>::with_deadlines(desk.clone()),
-            desk_api: desk.clone(),
-            statistics: desk.clone(),
-            visitor_data: desk.clone(),
+            desk_api: <dyn DeskApi>::with_deadlines(desk.clone()),
+            statistics: <dyn Statistics>::with_deadlines(desk.clone()),
+            visitor_data: <dyn VisitorData>::with_deadlines(desk.clone()),
             courier: frontdesk_desk_rpc::courier::CourierCalls::absent(),
             bus,
             blobs: blobs.clone(),

@@ -1,11 +1,10 @@
 //! Defines the command line of `frontdesk ctl`. Contains no logic.
 
+use super::shared_options::{GatewaySignInArgs, OutputFormat};
 use super::{
     AgentsCommand, ApplyArgs, BackupArgs, BotsCommand, ChannelsCommand, ConfigCommand,
-    CustomerCommand, GatewaySignInArgs, IdentityCommand, OutputFormat, RestoreArgs, StaffingArgs,
-    TestsCommand, WebhooksCommand,
+    CustomerCommand, IdentityCommand, RestoreArgs, StaffingArgs, TestsCommand, WebhooksCommand,
 };
-
 use clap::{Args, Subcommand, ValueEnum};
 use std::path::PathBuf;
 

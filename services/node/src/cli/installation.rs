@@ -1,6 +1,6 @@
 //! Defines the command line for sites and encryption keys. Contains no logic.
 
-use super::{OutputFormat, SettingsArgs};
+use super::shared_options::{OutputFormat, SettingsArgs};
 use clap::{Args, Subcommand};
 use frontdesk_core::ids::SiteId;
 

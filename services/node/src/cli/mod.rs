@@ -8,6 +8,7 @@ mod ctl;
 mod import_jobs;
 mod installation;
 mod people;
+mod shared_options;
 mod staffing;
 mod stored_data;
 mod webhooks;
@@ -32,9 +33,9 @@ pub(crate) use webhooks::WebhooksCommand;
 
 use crate::process_role::ProcessRole;
 use clap::{Args, Parser, Subcommand, ValueEnum};
-use frontdesk_client::{GatewayAddress, GatewayAddressError, TlsServerName};
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::identity::page_origins::OriginRule;
+pub(crate) use shared_options::{GatewaySignInArgs, OutputFormat, SettingsArgs};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
@@ -108,31 +109,6 @@ pub(crate) enum ReferencePage {
     Commands,
     /// The OpenAPI document of a gateway. It is JSON.
     Openapi,
-}
-
-/// Settings from the command line. They override `FRONTDESK_…` variables, which override the file.
-#[derive(Debug, Args, Clone, Default)]
-pub(crate) struct SettingsArgs {
-    /// Settings file (TOML).
-    #[arg(long, value_name = "FILE", env = "FRONTDESK_CONFIG")]
-    pub(crate) config: Option<PathBuf>,
-    /// Folder that holds all state [default: ./data].
-    #[arg(long, value_name = "DIR")]
-    pub(crate) data: Option<PathBuf>,
-    /// Address to listen on [default: 127.0.0.1:8080; port 443 if `serve` has no proxy].
-    #[arg(long, value_name = "ADDR")]
-    pub(crate) listen: Option<SocketAddr>,
-    /// Lowest level to log, such as `info` or `warn,frontdesk_gateway=debug`.
-    #[arg(long, value_name = "LEVEL")]
-    pub(crate) log: Option<String>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum OutputFormat {
-    /// For people.
-    Text,
-    /// For scripts.
-    Json,
 }
 
 #[derive(Debug, Args)]
@@ -356,39 +332,4 @@ pub(crate) struct DevArgs {
     pub(crate) health_listen: Option<SocketAddr>,
     #[command(flatten)]
     pub(crate) accounts: DemoAccountsArgs,
-}
-
-/// The address of a server, and the account to sign in with.
-#[derive(Debug, Args, Clone)]
-pub(crate) struct GatewaySignInArgs {
-    /// Address of a gateway.
-    #[arg(long, global = true, value_name = "URL", default_value = "http://127.0.0.1:8080")]
-    pub(crate) target: GatewayAddress,
-    /// Name in the gateway's certificate, if it differs from the host in --target.
-    #[arg(long, global = true, value_name = "NAME")]
-    pub(crate) tls_name: Option<TlsServerName>,
-    /// Name of the site. Needed only if address and password fit several sites.
-    #[arg(long, global = true, default_value = "", hide_default_value = true)]
-    pub(crate) site: String,
-    /// Email address to sign in with.
-    #[arg(long, global = true)]
-    pub(crate) email: Option<String>,
-    /// File whose first line is the password. By default, the command reads the variable
-    /// FRONTDESK_PASSWORD, or asks for the password.
-    #[arg(long, global = true, value_name = "FILE")]
-    pub(crate) password_file: Option<PathBuf>,
-    /// Code of the authenticator app, or a recovery code. By default, the command asks for it if
-    /// the account has two-factor authentication.
-    #[arg(long, global = true)]
-    pub(crate) code: Option<String>,
-}
-
-impl GatewaySignInArgs {
-    /// The gateway's address, with the name expected in its certificate.
-    pub(crate) fn gateway_address(&self) -> Result<GatewayAddress, GatewayAddressError> {
-        match &self.tls_name {
-            Some(name) => self.target.clone().with_tls_name(name.clone()),
-            None => Ok(self.target.clone()),
-        }
-    }
 }

@@ -1,6 +1,6 @@
 //! Defines the command line for backups, recovery and visitors' data. Contains no logic.
 
-use super::SettingsArgs;
+use super::shared_options::SettingsArgs;
 use clap::{Args, Subcommand};
 use frontdesk_core::ids::SiteId;
 use std::path::PathBuf;

@@ -1,23 +1,16 @@
-//! Connects the roles of a cluster to PostgreSQL, Redis and the store of uploaded files.
+//! Connects the roles of a cluster to PostgreSQL and to the store of uploaded files.
 
-use super::ClusterRoleError;
+use super::error::ClusterRoleError;
 use super::role_process::RoleProcess;
 use crate::desk_schemas::all_desk_schemas;
 use crate::keys::encryption_reload::EncryptionKeyReloader;
-use frontdesk_bus::{RedisBus, RedisSettings};
-use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::NodeRole;
 use frontdesk_desk_store::attachments::{AttachmentStore, MigratingAttachments};
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_desk_store::postgres::PostgresAttachments;
 use frontdesk_desk_store::s3::S3Attachments;
-use frontdesk_gateway::ReadinessCheck;
-use frontdesk_rpc::ClusterClient;
 use frontdesk_store::postgres::{PostgresOpenError, PostgresSettings};
-use futures::FutureExt as _;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// How long a start waits for the database. Databases and processes are often started together, and
@@ -96,43 +89,6 @@ async fn retry_while_postgres_unreachable<T>(
             }
             done => return done,
         }
-    }
-}
-
-pub(super) fn connect_redis(
-    settings: &RedisSettings,
-    cluster: Arc<ClusterClient>,
-) -> Result<Arc<RedisBus>, ClusterRoleError> {
-    let find_key = Arc::new(move |gateway: &NodeId| cluster.find_delivery_key(gateway));
-    Ok(Arc::new(RedisBus::connect_in_background(settings, find_key)?))
-}
-
-/// A readiness check: succeeds once the presence group knows this process.
-pub(super) fn check_cluster_joined(joined: &watch::Receiver<bool>) -> Result<(), String> {
-    if *joined.borrow() {
-        Ok(())
-    } else {
-        Err("this process has not joined the cluster yet".into())
-    }
-}
-
-pub(super) fn cluster_joined_readiness_check(cluster: &ClusterClient) -> ReadinessCheck {
-    let has_joined = cluster.watch_joined();
-    Arc::new(move || std::future::ready(check_cluster_joined(&has_joined)).boxed())
-}
-
-/// A readiness check: succeeds if every shard of a role has a live owner.
-pub(super) fn check_all_shards_owned(
-    cluster: &ClusterClient,
-    role: NodeRole,
-) -> Result<(), String> {
-    let view = cluster.watch_cluster_view().borrow().clone();
-    let shards = frontdesk_core::cluster::shard::ShardId::all();
-    let ownerless_count = shards.filter(|shard| view.shard_owner(role, *shard).is_none()).count();
-    if ownerless_count == 0 {
-        Ok(())
-    } else {
-        Err(format!("{ownerless_count} shards of {} have no owner", role.as_str()))
     }
 }
 

@@ -1,7 +1,8 @@
 //! Runs the role `gateway`: it accepts client connections and calls the other roles.
 
-use super::ClusterRoleError;
-use super::backends::{check_all_shards_owned, check_cluster_joined, open_attachment_store};
+use super::backends::open_attachment_store;
+use super::error::ClusterRoleError;
+use super::readiness::{check_all_shards_owned, check_cluster_joined};
 use super::role_process::RoleProcess;
 use crate::gateway_attachments::GatewayAttachments;
 use crate::keys;

@@ -1,9 +1,8 @@
 //! The listener for other processes of the cluster.
 
-use super::ClusterRoleError;
+use super::error::ClusterRoleError;
 use frontdesk_rpc::tls::{ServerStream, TlsIdentity};
-use frontdesk_runtime::Supervisor;
-use frontdesk_runtime::tasks;
+use frontdesk_runtime::{Supervisor, tasks};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -1,10 +1,9 @@
 //! Runs the roles that only other processes call. Each opens its storage, joins the cluster, and
 //! serves until a signal stops it.
 
-use super::ClusterRoleError;
-use super::backends::{
-    check_cluster_joined, open_attachment_store, open_desk_store, open_when_postgres_is_reachable,
-};
+use super::backends::{open_attachment_store, open_desk_store, open_when_postgres_is_reachable};
+use super::error::ClusterRoleError;
+use super::readiness::check_cluster_joined;
 use super::role_process::RoleProcess;
 use crate::health_listener::check_journal_is_readable;
 use crate::operator_identity::current_operator;

@@ -1,10 +1,10 @@
 //! Runs a voter of the presence group, or a process that waits to become one.
 
-use super::ClusterRoleError;
+use super::error::ClusterRoleError;
 use super::process_info::ProcessInfoService;
 use super::role_process::RoleProcess;
 use super::voter_identity::{self, NOT_A_VOTER, VoterIdentity};
-use crate::ctl::{ClusterLink, join_as_voter};
+use crate::ctl::{VoterGroupConnection, join_as_voter};
 use crate::health_listener::DebugPages;
 use crate::private_folder::create_private_folder;
 use frontdesk_presence::{GrpcRaftTransport, PresenceGroup, PresenceService, PresenceSettings};
@@ -21,10 +21,10 @@ pub(super) async fn run_presence(mut process: RoleProcess) -> Result<(), Cluster
     let join_once = async {
         if settings.cluster.auto_join {
             let address = settings.cluster.advertised_address(settings.cluster.listen);
-            let link = ClusterLink::open_cluster_link(settings)
+            let connection = VoterGroupConnection::open_connection(settings)
                 .map_err(|error| ClusterRoleError::Settings(error.to_string()))?;
-            join_as_voter(&link, &address).await;
-            link.close_cluster_link().await;
+            join_as_voter(&connection, &address).await;
+            connection.close_connection().await;
         }
         Ok::<(), ClusterRoleError>(())
     };

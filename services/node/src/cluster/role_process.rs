@@ -1,10 +1,10 @@
 //! The parts that every process of a cluster has: logs, metrics, signals, the internal listener,
 //! the health listener, and the connection to the cluster.
 
-use super::ClusterRoleError;
-use super::backends::{cluster_joined_readiness_check, connect_redis};
+use super::error::ClusterRoleError;
 use super::internal_listener::InternalListener;
 use super::process_info::ProcessInfoService;
+use super::readiness::cluster_joined_readiness_check;
 use crate::cluster_settings::load_cluster_tls;
 use crate::health_listener::{
     self, AdminToken, DebugPages, GatewayInspectorCell, HealthListenerState,
@@ -12,7 +12,8 @@ use crate::health_listener::{
 use crate::process::ServerProcess;
 use crate::process_role::ProcessRole;
 use crate::settings::FrontdeskSettings;
-use frontdesk_bus::FallbackBus;
+use frontdesk_bus::{FallbackBus, RedisBus, RedisSettings};
+use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_gateway::ReadinessCheck;
 use frontdesk_rpc::tls::TlsIdentity;
@@ -194,4 +195,12 @@ impl RoleProcess {
     pub(super) fn drain_timeout(&self) -> Duration {
         Duration::from_secs(self.settings.cluster.drain_seconds)
     }
+}
+
+fn connect_redis(
+    settings: &RedisSettings,
+    cluster: Arc<ClusterClient>,
+) -> Result<Arc<RedisBus>, ClusterRoleError> {
+    let find_key = Arc::new(move |gateway: &NodeId| cluster.find_delivery_key(gateway));
+    Ok(Arc::new(RedisBus::connect_in_background(settings, find_key)?))
 }

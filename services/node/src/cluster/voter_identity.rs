@@ -4,7 +4,7 @@
 //! A process with an empty disk must ask the others first. It must never take the id of an existing
 //! voter: that voter may have voted already, and could then vote twice.
 
-use super::ClusterRoleError;
+use super::error::ClusterRoleError;
 use super::process_info::ProcessInfoService;
 use super::role_process::RoleProcess;
 use crate::cluster_settings::{ClusterSettingsSection, VoterSettings};

@@ -2,9 +2,11 @@
 //! disable it, reset its two-factor authentication, and unlink it from its identity at the OpenID
 //! provider.
 
+use super::ApiClient;
 use super::credentials::format_time;
+use super::error::CtlError;
+use super::output::print_answer;
 use super::terminal::replace_control_characters;
-use super::{ApiClient, CtlError, print_answer};
 use crate::cli::{AgentsCommand, OutputFormat};
 use frontdesk_client::GatewayAddress;
 use frontdesk_proto::v1::{

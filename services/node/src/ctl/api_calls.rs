@@ -1,6 +1,8 @@
 //! `frontdesk ctl call` makes any call that the schema declares, and prints its answers as JSON.
 
-use super::{ApiClient, CtlError, print_json};
+use super::ApiClient;
+use super::error::CtlError;
+use super::output::print_json;
 use frontdesk_desk_rpc::api_methods::api_methods;
 use frontdesk_rpc::ApiError;
 use prost_reflect::DynamicMessage;

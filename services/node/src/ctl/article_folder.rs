@@ -1,7 +1,7 @@
 //! Reads a folder of Markdown files such as `de/refunds.md`. Files with one path are one article.
 
-use super::CtlError;
 use super::article_paths::{ArticlePlace, list_markdown_files, report_left_out};
+use super::error::CtlError;
 use frontdesk_core::ids::ArticleId;
 use frontdesk_desk_core::articles::{Article, ArticleText, PortableMarkdown};
 use serde::Deserialize;

@@ -1,8 +1,10 @@
 //! `frontdesk ctl apply FOLDER`: makes a site's articles equal to a folder of Markdown files.
 
+use super::ApiClient;
 use super::article_folder::ArticleFolder;
 use super::article_paths::{ArticlePlace, find_linked_file, report_left_out};
-use super::{ApiClient, CtlError, print_answer};
+use super::error::CtlError;
+use super::output::print_answer;
 use crate::cli::{ApplyArgs, OutputFormat};
 use crate::plural::format_count;
 use frontdesk_desk_core::articles::{Article, PICTURE_PATH, find_addresses, replace_address};

@@ -1,9 +1,11 @@
 //! `frontdesk ctl tests`: runs the assistant's tests, and moves them between a site and files.
 
+use super::ApiClient;
 use super::articles::call_paced;
 use super::configuration::read_document;
+use super::error::CtlError;
+use super::output::print_answer;
 use super::terminal::replace_control_characters;
-use super::{ApiClient, CtlError, print_answer};
 use crate::cli::{OutputFormat, TestsCommand};
 use crate::plural::format_count;
 use frontdesk_desk_core::articles::make_slug;

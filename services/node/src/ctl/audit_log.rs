@@ -1,8 +1,9 @@
 //! `frontdesk ctl audit`: prints the audit log page by page, or exports a period of it.
 
-use super::terminal;
+use super::error::CtlError;
+use super::output::print_json;
 use super::times::{find_time_zone, parse_date_time_or_age};
-use super::{ApiClient, CtlError, print_json, table};
+use super::{ApiClient, table, terminal};
 use crate::cli::{AuditArgs, AuditCommand, AuditFilterArgs, OutputFormat};
 use crate::plural::format_count;
 use frontdesk_proto::v1::{AuditEntry, ListAuditEntriesRequest};

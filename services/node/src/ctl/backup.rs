@@ -1,7 +1,8 @@
 //! `frontdesk ctl backup` and `restore`: copies a data folder. These commands work on the folder
 //! itself, whether its server runs or not, and contact no gateway.
 
-use super::{CtlError, print_json};
+use super::error::CtlError;
+use super::output::print_json;
 use crate::cli::{BackupArgs, OutputFormat, RestoreArgs};
 use crate::clock::now;
 use crate::keys::encryption::ENCRYPTION_KEY_FILE;

@@ -1,7 +1,9 @@
 //! `frontdesk ctl channels`.
 
+use super::ApiClient;
+use super::error::CtlError;
+use super::output::print_answer;
 use super::table::print_table;
-use super::{ApiClient, CtlError, print_answer};
 use crate::cli::{ChannelsCommand, OutputFormat};
 use crate::reference::channels_page;
 use frontdesk_proto::v1;

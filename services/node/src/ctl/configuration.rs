@@ -1,8 +1,10 @@
 //! `frontdesk ctl apply` and `frontdesk ctl config`: apply and print a site's configuration.
 
+use super::ApiClient;
 use super::credentials::format_time;
+use super::error::CtlError;
+use super::output::print_answer;
 use super::terminal::replace_control_characters;
-use super::{ApiClient, CtlError, print_answer};
 use crate::cli::{ApplyArgs, ConfigCommand, OutputFormat};
 use crate::plural::format_count;
 use frontdesk_proto::grpc_error::error_of_status;

@@ -1,8 +1,10 @@
 //! `frontdesk ctl conversation show`: prints where a conversation stands. Its owner and the gateways
 //! report this on their debug pages.
 
+use super::error::CtlError;
 use super::health_requests::fetch_rows_of_role;
-use super::{CtlError, print_answer, table};
+use super::output::print_answer;
+use super::table;
 use crate::cli::{HealthListenerArgs, OutputFormat};
 use crate::health_listener::format_cell;
 use comfy_table::Table;

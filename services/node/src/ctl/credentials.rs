@@ -1,9 +1,11 @@
 //! `frontdesk ctl bots` and `frontdesk ctl identity`. A new key or secret is the only text on
 //! standard output, so that a script can store it.
 
+use super::ApiClient;
+use super::error::CtlError;
+use super::output::print_answer;
 use super::table::print_table;
 use super::terminal::replace_control_characters;
-use super::{ApiClient, CtlError, print_answer};
 use crate::cli::{ApiKeyScopeArgument, BotsCommand, IdentityCommand, OutputFormat};
 use frontdesk_core::time::Millis;
 use frontdesk_desk_rpc::convert::enums::scope_from_proto;

@@ -1,8 +1,9 @@
 //! `frontdesk ctl customer`: finds, merges, exports or erases customers.
 
+use super::error::CtlError;
+use super::output::{print_answer, print_json};
 use super::table::print_table;
-use super::terminal;
-use super::{ApiClient, CtlError, print_answer, print_json};
+use super::{ApiClient, terminal};
 use crate::cli::{CustomerCommand, OutputFormat};
 use crate::plural::format_count;
 use frontdesk_proto::v1::{

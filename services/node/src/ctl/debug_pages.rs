@@ -1,7 +1,9 @@
 //! `frontdesk ctl debug`: prints the debug pages of processes. Their health listeners require the
 //! admin token.
 
-use super::{CtlError, cluster, print_json, request_health_listener, table};
+use super::error::CtlError;
+use super::output::print_json;
+use super::{cluster, request_health_listener, table};
 use crate::cli::{DebugPageArgs, OutputFormat};
 use crate::health_listener::{format_cell, ordered_field_names};
 use serde_json::{Value, json};

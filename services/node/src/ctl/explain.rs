@@ -1,6 +1,8 @@
 //! `frontdesk ctl explain`: prints why an agent got a conversation.
 
-use super::{ApiClient, CtlError, print_json, table};
+use super::error::CtlError;
+use super::output::print_json;
+use super::{ApiClient, table};
 use crate::cli::OutputFormat;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::ExplainAssignmentRequest;

@@ -1,8 +1,10 @@
 //! `frontdesk ctl export`: writes a whole site into a folder that `frontdesk ctl import` reads.
 
+use super::ApiClient;
 use super::customers::{check_file_id, file_error_for_path};
+use super::error::CtlError;
 use super::import::{FILES_FOLDER, RECORDS_FILE, call_patiently};
-use super::{ApiClient, CtlError, print_answer};
+use super::output::print_answer;
 use crate::cli::OutputFormat;
 use crate::plural::format_count;
 use frontdesk_proto::v1::import_record::Record;

@@ -1,6 +1,8 @@
 //! Sends requests to a process's health listener, with the admin token.
 
-use super::{CtlError, cluster, print_json};
+use super::cluster;
+use super::error::CtlError;
+use super::output::print_json;
 use crate::cli::{HealthListenerArgs, LogLevelArgs, OutputFormat};
 use crate::settings;
 use frontdesk_core::presence::NodeRole;

@@ -1,7 +1,9 @@
 //! `frontdesk ctl import`: sends a file of JSON Lines in small, paced calls, so that live chats stay
 //! fast. It keeps no state, because the server recognises what it has imported.
 
-use super::{ApiClient, CtlError, print_answer};
+use super::ApiClient;
+use super::error::CtlError;
+use super::output::print_answer;
 use crate::cli::OutputFormat;
 use frontdesk_core::conversation::MAX_IMPORTS_PER_REQUEST;
 use frontdesk_desk_rpc::api_methods::api_methods;

@@ -1,10 +1,12 @@
 //! `frontdesk ctl imports`: starts and watches the imports that the server fetches from another desk.
 
+use super::ApiClient;
 use super::articles::call_paced;
 use super::credentials::format_time;
+use super::error::CtlError;
+use super::output::print_answer;
 use super::table::print_table;
 use super::terminal::replace_control_characters;
-use super::{ApiClient, CtlError, print_answer};
 use crate::cli::{ImportSourceArgument, ImportsCommand, OldDeskArgs, OutputFormat};
 use frontdesk_proto::v1::{self, ImportJobState};
 use indicatif::ProgressBar;

@@ -16,11 +16,13 @@ mod conversation_status;
 mod credentials;
 mod customers;
 mod debug_pages;
+mod error;
 mod explain;
 mod export;
 mod health_requests;
 mod import;
 mod import_jobs;
+mod output;
 mod staffing;
 pub(crate) mod table;
 mod terminal;
@@ -28,72 +30,17 @@ mod times;
 mod top;
 mod webhooks;
 
-pub(crate) use cluster::{ClusterLink, join_as_voter};
+pub(crate) use cluster::{VoterGroupConnection, join_as_voter};
 pub(crate) use health_requests::request_health_listener;
 
 use crate::cli::{AgentsArgs, ConversationCommand, CtlArgs, CtlCommand, OutputFormat};
-use crate::settings::SettingsError;
-use crate::sign_in::{SignInError, fetch_staff_token, sign_out};
+use crate::sign_in::{fetch_staff_token, sign_out};
 use conversation_status::print_conversation_status;
-use frontdesk_client::{ApiClient, ConnectError, GatewayAddressError};
-use frontdesk_core::ids::InvalidId;
-use frontdesk_desk_store::sqlite::backup::BackupError;
+pub(crate) use error::CtlError;
+use frontdesk_client::ApiClient;
 use frontdesk_proto::v1::{ListAgentsRequest, ListQueuesRequest, RebuildIndexesRequest};
-use frontdesk_rpc::ApiError;
-use frontdesk_rpc::tls::TlsError;
-use serde::Serialize;
-use tonic::Status;
-
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum CtlError {
-    #[error(transparent)]
-    SignIn(#[from] SignInError),
-    #[error(transparent)]
-    Address(#[from] GatewayAddressError),
-    #[error(transparent)]
-    Open(#[from] ConnectError),
-    #[error("{}", .0.message())]
-    Rejected(#[from] Status),
-    #[error("cannot print as JSON: {0}")]
-    Json(#[from] serde_json::Error),
-    #[error(transparent)]
-    Settings(#[from] SettingsError),
-    #[error("cluster.tls: {0}")]
-    Tls(#[from] TlsError),
-    #[error(transparent)]
-    Api(#[from] ApiError),
-    #[error(transparent)]
-    Id(#[from] InvalidId),
-    #[error(transparent)]
-    Backup(#[from] BackupError),
-    #[error("{0}")]
-    Usage(String),
-    #[error("the test failed: {0}")]
-    FailedTest(String),
-    /// This command needs a data folder, which a cluster does not have.
-    #[error("{0}")]
-    Cluster(String),
-    #[error("cannot reach {address}: {cause}")]
-    Unreachable { address: String, cause: String },
-    #[error("{address} rejected the request: {answer}")]
-    Denied { address: String, answer: String },
-    #[error("{file}: {source}")]
-    File { file: String, source: std::io::Error },
-    /// The problems and their positions have already been printed.
-    #[error("{file} was rejected and nothing was changed; problems found: {problems}")]
-    Document { file: String, problems: usize },
-}
-
-impl CtlError {
-    /// Whether the command was used incorrectly.
-    pub(crate) fn is_usage_error(&self) -> bool {
-        match self {
-            Self::Backup(error) => error.is_usage_error(),
-            Self::Cluster(_) => true,
-            _ => false,
-        }
-    }
-}
+use output::print_answer;
+pub(crate) use output::print_json;
 
 pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
     let CtlArgs { target, api_key_file, config, output, without_audit, command } = args;
@@ -184,23 +131,6 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         sign_out(&gateway, &token).await;
     }
     result
-}
-
-pub(crate) fn print_json(value: &impl Serialize) -> Result<(), serde_json::Error> {
-    println!("{}", serde_json::to_string_pretty(value)?);
-    Ok(())
-}
-
-fn print_answer<T: Serialize>(
-    output: OutputFormat,
-    answer: &T,
-    print_text: impl FnOnce(&T),
-) -> Result<(), CtlError> {
-    match output {
-        OutputFormat::Json => print_json(answer)?,
-        OutputFormat::Text => print_text(answer),
-    }
-    Ok(())
 }
 
 async fn list_agents(api: &ApiClient, output: OutputFormat) -> Result<(), CtlError> {

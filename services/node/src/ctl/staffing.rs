@@ -1,8 +1,10 @@
 //! `frontdesk ctl staffing`: calculates how many agents a load needs. The load is measured, or
 //! given on the command line.
 
+use super::error::CtlError;
+use super::output::print_json;
 use super::times::{find_time_zone, parse_date_time_or_age};
-use super::{ApiClient, CtlError, print_json, table};
+use super::{ApiClient, table};
 use crate::cli::{OutputFormat, StaffingArgs};
 use frontdesk_desk::{plan_expected_load, simulate_staffing_row};
 use frontdesk_desk_core::planning::staffing::WebsiteTraffic;

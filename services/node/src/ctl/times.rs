@@ -1,6 +1,6 @@
 //! Reads the times and time zones of the command line.
 
-use super::CtlError;
+use super::error::CtlError;
 use frontdesk_proto::protobuf_time::{ProtoDuration, ProtoTimestamp};
 use jiff::civil::Date;
 use jiff::tz::{TimeZone, TimeZoneDatabase};

@@ -1,8 +1,10 @@
 //! `frontdesk ctl top`: prints the busiest sites, networks, conversations and people of the last
 //! minute, summed over all gateways.
 
+use super::error::CtlError;
 use super::health_requests::fetch_rows_of_role;
-use super::{CtlError, print_answer, table};
+use super::output::print_answer;
+use super::table;
 use crate::cli::{OutputFormat, TopArgs};
 use frontdesk_core::presence::NodeRole;
 use serde::{Deserialize, Serialize};

@@ -1,11 +1,13 @@
 //! `frontdesk ctl webhooks`. A new secret is the only text on standard output, so that a script can
 //! store it.
 
+use super::ApiClient;
 use super::credentials::format_time;
+use super::error::CtlError;
+use super::output::print_answer;
 use super::table::print_table;
 use super::terminal::{enum_value_label, replace_control_characters};
 use super::times::{duration_in_seconds, parse_date_time_or_age};
-use super::{ApiClient, CtlError, print_answer};
 use crate::cli::{OutputFormat, WebhooksCommand};
 use frontdesk_proto::convert::duration_to_proto;
 use frontdesk_proto::v1::{self, WebhookState};

@@ -19,7 +19,7 @@ mod secret_files;
 mod start_rehearsal;
 
 use crate::cli::{DoctorArgs, OutputFormat};
-use crate::ctl::{ClusterLink, CtlError, print_json};
+use crate::ctl::{CtlError, VoterGroupConnection, print_json};
 use crate::plural::format_count;
 use crate::process_role::ProcessRole;
 use crate::settings::{self, FrontdeskSettings, SettingsError};
@@ -88,17 +88,17 @@ async fn run_all_checks(
     findings.extend(file_store::check_file_store(settings.attachments.s3.as_ref()).await);
     findings.push(erasure_log::check_erasure_log(&settings).await);
 
-    let link = ClusterLink::open_cluster_link(settings)?;
+    let connection = VoterGroupConnection::open_connection(settings)?;
     let ((postgres, examination), redis, (group, view)) = tokio::join!(
-        check_if(uses_postgres, postgres_and_redis::check_postgres(&link.settings.postgres)),
-        check_if(uses_redis, postgres_and_redis::check_redis(&link.settings.redis)),
-        presence_group::check_presence_group(&link),
+        check_if(uses_postgres, postgres_and_redis::check_postgres(&connection.settings.postgres)),
+        check_if(uses_redis, postgres_and_redis::check_redis(&connection.settings.redis)),
+        presence_group::check_presence_group(&connection),
     );
     findings.extend(postgres);
     if let Some(examination) = &examination {
-        let postgres = &link.settings.postgres;
+        let postgres = &connection.settings.postgres;
         let count = |role| view.as_ref().map_or(0, |view| view.nodes_with_role(role).count());
-        findings.push(start_rehearsal::check_postgres_start(&link, role).await);
+        findings.push(start_rehearsal::check_postgres_start(&connection, role).await);
         findings.push(postgres_pools::check_journal_pools(postgres, examination, count).await);
         findings.extend(postgres_and_redis::check_desk_postgres(postgres, count).await);
     }
@@ -106,24 +106,24 @@ async fn run_all_checks(
     // A desk has created the tables, so opening the database changes nothing.
     if examination.as_ref().is_some_and(|found| found.pending_migrations == Ok(0))
         && view.as_ref().is_some_and(|view| view.nodes_with_role(NodeRole::Desk).count() > 0)
-        && let Ok(database) = DeskDatabase::open_postgres(&link.settings.postgres, &[]).await
+        && let Ok(database) = DeskDatabase::open_postgres(&connection.settings.postgres, &[]).await
     {
-        findings.push(encryption::check_stored_secrets(&database, &link.settings).await);
+        findings.push(encryption::check_stored_secrets(&database, &connection.settings).await);
         findings.extend(health::check_health_entries(&database).await);
     }
 
     findings.extend(redis);
     findings.extend(group);
     if let Some(examination) = examination
-        && let Some(last_log) = presence_group::fetch_highest_log_index(&link).await
+        && let Some(last_log) = presence_group::fetch_highest_log_index(&connection).await
     {
         findings.push(postgres_and_redis::check_postgres_epochs(&examination, last_log));
     }
 
-    findings.extend(processes::check_processes(&link, view.as_ref()).await);
-    findings.extend(openid_provider::check_openid_provider(&link.settings.gateway).await);
-    findings.extend(mail_servers::check_mail_servers(&link.settings.courier).await);
-    link.close_cluster_link().await;
+    findings.extend(processes::check_processes(&connection, view.as_ref()).await);
+    findings.extend(openid_provider::check_openid_provider(&connection.settings.gateway).await);
+    findings.extend(mail_servers::check_mail_servers(&connection.settings.courier).await);
+    connection.close_connection().await;
     Ok(findings)
 }
 

@@ -2,7 +2,7 @@
 
 use super::finding::{DoctorFinding, DoctorVerdict};
 use crate::clock::now;
-use crate::ctl::ClusterLink;
+use crate::ctl::VoterGroupConnection;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::presence::{NodeRole, node_name};
 use frontdesk_core::time::Timestamp;
@@ -26,13 +26,13 @@ struct VoterAnswer {
 
 /// Also returns the view, for further checks.
 pub(super) async fn check_presence_group(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
 ) -> (Vec<DoctorFinding>, Option<ClusterView>) {
-    let answers = fetch_voter_answers(link).await;
+    let answers = fetch_voter_answers(connection).await;
     let mut findings: Vec<DoctorFinding> = answers.iter().flat_map(check_voter_answer).collect();
     findings.push(check_quorum(&answers));
 
-    let view = match link.fetch_cluster_view().await {
+    let view = match connection.fetch_cluster_view().await {
         Ok(view) => {
             findings
                 .extend(REQUIRED_ROLES.into_iter().map(|role| check_role_processes(&view, role)));
@@ -57,20 +57,21 @@ pub(super) async fn check_presence_group(
 
 /// The highest log index reported by a voter that follows a leader. `None` if there is no such
 /// voter.
-pub(super) async fn fetch_highest_log_index(link: &ClusterLink) -> Option<u64> {
-    let answers = fetch_voter_answers(link).await;
+pub(super) async fn fetch_highest_log_index(connection: &VoterGroupConnection) -> Option<u64> {
+    let answers = fetch_voter_answers(connection).await;
     let statuses = answers.iter().filter_map(|answer| answer.status.as_ref().ok());
     statuses.filter(|status| status.leader.is_some()).map(|status| status.last_log_index).max()
 }
 
-async fn fetch_voter_answers(link: &ClusterLink) -> Vec<VoterAnswer> {
-    let voters = link.settings.cluster.voters.iter();
-    join_all(voters.map(|voter| fetch_voter_status(link, voter.address.clone()))).await
+async fn fetch_voter_answers(connection: &VoterGroupConnection) -> Vec<VoterAnswer> {
+    let voters = connection.settings.cluster.voters.iter();
+    join_all(voters.map(|voter| fetch_voter_status(connection, voter.address.clone()))).await
 }
 
-async fn fetch_voter_status(link: &ClusterLink, address: String) -> VoterAnswer {
+async fn fetch_voter_status(connection: &VoterGroupConnection, address: String) -> VoterAnswer {
     let requested_at = Instant::now();
-    let status = async { link.cluster.voter_client_at(&address)?.read_group_status().await }.await;
+    let status =
+        async { connection.cluster.voter_client_at(&address)?.read_group_status().await }.await;
     VoterAnswer { address, status, latency: requested_at.elapsed(), received_at: now() }
 }
 

@@ -3,7 +3,7 @@
 
 use super::finding::{DoctorFinding, DoctorVerdict};
 use crate::clock::now;
-use crate::ctl::ClusterLink;
+use crate::ctl::VoterGroupConnection;
 use crate::format_check::are_adjacent_versions;
 use frontdesk_core::presence::node_name;
 use frontdesk_core::time::Timestamp;
@@ -34,23 +34,28 @@ struct ProcessAnswer {
 
 /// Checks all live processes and the voters, which are not cluster members.
 pub(super) async fn check_processes(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     view: Option<&ClusterView>,
 ) -> Vec<DoctorFinding> {
     let members = view.into_iter().flat_map(ClusterView::nodes);
     let members = members.map(|m| (node_name(&m.id).to_owned(), m.address.to_string()));
-    let voters = link.settings.cluster.voters.iter();
+    let voters = connection.settings.cluster.voters.iter();
     let voters = voters.map(|voter| (voter.name.clone(), voter.address.clone()));
     let answers = join_all(
-        voters.chain(members).map(|(name, address)| fetch_process_info(link, name, address)),
+        voters.chain(members).map(|(name, address)| fetch_process_info(connection, name, address)),
     )
     .await;
     evaluate_processes(&answers)
 }
 
-async fn fetch_process_info(link: &ClusterLink, name: String, address: String) -> ProcessAnswer {
+async fn fetch_process_info(
+    connection: &VoterGroupConnection,
+    name: String,
+    address: String,
+) -> ProcessAnswer {
     let requested_at = Instant::now();
-    let info = async { link.cluster.process_client_at(&address)?.read_process_info().await }.await;
+    let info =
+        async { connection.cluster.process_client_at(&address)?.read_process_info().await }.await;
     ProcessAnswer { name, address, info, latency: requested_at.elapsed(), received_at: now() }
 }
 

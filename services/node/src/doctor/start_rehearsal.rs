@@ -1,7 +1,7 @@
 //! Runs the steps of a start that can fail, with the code of the start itself.
 
 use super::finding::DoctorFinding;
-use crate::ctl::ClusterLink;
+use crate::ctl::VoterGroupConnection;
 use crate::desk_schemas::all_desk_schemas;
 use crate::format_check::check_format_with_voters;
 use crate::health_listener::AdminToken;
@@ -33,10 +33,10 @@ pub(super) async fn check_start_settings(
 }
 
 pub(super) async fn check_postgres_start(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     role: Option<ProcessRole>,
 ) -> DoctorFinding {
-    match rehearse_postgres(link, role).await {
+    match rehearse_postgres(connection, role).await {
         Ok(()) => {
             DoctorFinding::new_passed("postgres start", "the login can set up and use the tables")
         }
@@ -111,9 +111,13 @@ fn rehearse_one_machine(settings: &FrontdeskSettings) -> RehearsalResult {
     Ok(())
 }
 
-async fn rehearse_postgres(link: &ClusterLink, role: Option<ProcessRole>) -> RehearsalResult {
-    check_format_with_voters(link.cluster.channel_pool(), &link.settings.cluster).await?;
-    let mut postgres = link.settings.postgres.clone();
+async fn rehearse_postgres(
+    connection: &VoterGroupConnection,
+    role: Option<ProcessRole>,
+) -> RehearsalResult {
+    check_format_with_voters(connection.cluster.channel_pool(), &connection.settings.cluster)
+        .await?;
+    let mut postgres = connection.settings.postgres.clone();
     postgres.active_format = frontdesk_rpc::active_format();
 
     match role.is_none_or(ProcessRole::uses_desk_tables) {
@@ -121,7 +125,7 @@ async fn rehearse_postgres(link: &ClusterLink, role: Option<ProcessRole>) -> Reh
         false => rehearse_journal_start(&postgres).await?,
     }
     if role.is_none_or(|role| role == ProcessRole::Desk) && !desk_has_sites(&postgres).await? {
-        rehearse_first_site(&link.settings.desk).await?;
+        rehearse_first_site(&connection.settings.desk).await?;
     }
     Ok(())
 }

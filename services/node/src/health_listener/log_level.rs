@@ -1,6 +1,6 @@
 //! `/admin/log`: shows the log levels, and changes them for a limited time.
 
-use super::HealthListenerState;
+use super::state::HealthListenerState;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;

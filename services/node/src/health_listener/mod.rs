@@ -6,6 +6,7 @@ mod admin_token;
 mod debug;
 mod log_level;
 mod security_headers;
+mod state;
 
 pub(crate) use admin_token::{AdminToken, AdminTokenTooShort};
 pub(crate) use debug::{DebugPages, GatewayInspectorCell, format_cell, ordered_field_names};
@@ -17,10 +18,9 @@ use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::IntoResponse;
 use axum::routing::get;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_gateway::ReadinessCheck;
 use frontdesk_runtime::{Supervisor, supervision};
 use frontdesk_store::journal::Journal;
-use frontdesk_telemetry::{LogControl, MetricsHandle};
+pub(crate) use state::HealthListenerState;
 use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -28,17 +28,6 @@ use uuid::Uuid;
 
 /// Limit for a readiness check.
 const READINESS_DEADLINE: Duration = Duration::from_secs(1);
-
-/// The parts of the process that the health listener shows or changes.
-#[derive(Clone)]
-pub(crate) struct HealthListenerState {
-    pub(crate) metrics: MetricsHandle,
-    /// Whether the process can do its work. `Err` names what is missing.
-    pub(crate) readiness: ReadinessCheck,
-    pub(crate) logs: LogControl,
-    pub(crate) admin_token: AdminToken,
-    pub(crate) debug: DebugPages,
-}
 
 /// Serves in a task that belongs to `tasks`. Returns the address with its real port.
 pub(crate) async fn serve_health_listener(

@@ -1,6 +1,6 @@
 //! The cluster's folder: one settings file for all processes, secrets and logs.
 
-use super::LocalClusterError;
+use super::error::LocalClusterError;
 use super::layout::ClusterLayout;
 use crate::keys::{self, encryption::EncryptionSettings};
 use crate::private_folder::create_private_folder;

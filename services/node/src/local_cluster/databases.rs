@@ -1,8 +1,8 @@
 //! Runs PostgreSQL and Redis from the machine's installed programs. Their files are in the
 //! cluster's folder, and they have their own password.
 
-use super::LocalClusterError;
 use super::cluster_files::ClusterFiles;
+use super::error::LocalClusterError;
 use super::layout::ClusterLayout;
 use super::supervised_process::ProcessSpec;
 use crate::desk_schemas::all_desk_schemas;

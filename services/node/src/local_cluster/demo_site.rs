@@ -1,9 +1,9 @@
 //! Creates the demo site of a cluster, for `frontdesk cluster up` and for `frontdesk cluster demo`,
 //! which works with any cluster's database.
 
-use super::LocalClusterError;
 use super::announcement::DemoSite;
 use super::cluster_files::write_private_file;
+use super::error::LocalClusterError;
 use super::temporary_site::{remove_temporary_site, run_command_to_its_end};
 use crate::announcement::DemoAccount;
 use crate::cli::{DemoSiteArgs, OutputFormat};

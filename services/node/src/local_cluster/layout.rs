@@ -1,9 +1,8 @@
 //! Plans the processes of the cluster and their addresses. It asks the system for free ports and
 //! networks, but starts nothing.
 
-use super::LocalClusterError;
-use super::namespaces::NamespaceNetwork;
-use super::process_list::NetworkNamespace;
+use super::error::LocalClusterError;
+use super::namespaces::{NamespaceNetwork, NetworkNamespace};
 use crate::cli::ClusterUpArgs;
 use crate::process_role::ProcessRole;
 use frontdesk_store::free_port::reserve_free_port;

@@ -7,6 +7,7 @@ mod announcement;
 mod cluster_files;
 mod databases;
 mod demo_site;
+mod error;
 mod layout;
 mod namespaces;
 mod partition;
@@ -20,14 +21,11 @@ use crate::settings::load_settings_file;
 use announcement::announce_cluster;
 use cluster_files::ClusterFiles;
 pub(crate) use demo_site::create_and_print_demo_site;
-use frontdesk_core::ids::InvalidId;
-use frontdesk_desk::DeskError;
-use frontdesk_store::postgres::PostgresOpenError;
+use error::LocalClusterError;
 use layout::ClusterLayout;
 pub(crate) use partition::{disconnect_processes, reconnect_processes};
 use process_list::ProcessList;
 pub(crate) use signal::send_signal;
-use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use supervised_process::{ProcessSpec, SupervisedProcess};
@@ -38,28 +36,6 @@ use tokio::time::{Instant, sleep};
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Interval of readiness checks.
 const READINESS_POLL_INTERVAL: Duration = Duration::from_millis(100);
-
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum LocalClusterError {
-    #[error("{0}")]
-    Io(#[from] io::Error),
-    #[error("cannot run {program}: install {package} ({source})")]
-    Program { program: &'static str, package: &'static str, source: io::Error },
-    #[error("{process} did not become ready: see {log}")]
-    NotReady { process: String, log: String },
-    #[error("{0} failed ({1})")]
-    CommandFailed(String, std::process::ExitStatus),
-    #[error("{0}")]
-    Settings(String),
-    #[error(transparent)]
-    Store(#[from] PostgresOpenError),
-    #[error(transparent)]
-    Desk(#[from] DeskError),
-    #[error("cannot read or write JSON: {0}")]
-    Json(#[from] serde_json::Error),
-    #[error(transparent)]
-    Id(#[from] InvalidId),
-}
 
 /// Runs until SIGINT or SIGTERM.
 pub(crate) async fn run_local_cluster(args: &ClusterUpArgs) -> Result<(), LocalClusterError> {

@@ -3,8 +3,8 @@
 //!
 //! Requires root and iproute2. This module must never change an interface that it did not create.
 
-use super::LocalClusterError;
-use super::process_list::NetworkNamespace;
+use super::error::LocalClusterError;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::net::{IpAddr, Ipv4Addr};
@@ -157,4 +157,12 @@ async fn run_ip_command(args: &[&str], input: &str) -> Result<String, LocalClust
         "ip {} failed (network namespaces need root): {error_text}",
         args.join(" ")
     )))
+}
+
+/// The network namespace of one process.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct NetworkNamespace {
+    /// The name that `ip netns` lists.
+    pub(super) name: String,
+    pub(super) address: Ipv4Addr,
 }

@@ -1,9 +1,11 @@
 //! `frontdesk cluster disconnect` and `reconnect`: interrupt and restore the network between the
 //! processes of a cluster with namespaces.
 
-use super::process_list::{self, NetworkNamespace, ProcessListEntry};
+use super::error::LocalClusterError;
+use super::namespaces::NetworkNamespace;
+use super::process_list::ProcessListEntry;
 use super::signal::find_process;
-use super::{LocalClusterError, namespaces};
+use super::{namespaces, process_list};
 use crate::cli::{ClusterFolderArgs, DisconnectArgs};
 
 /// Disconnects each named process from some others, or from all.

@@ -1,12 +1,12 @@
 //! Keeps a file with the ids and addresses of the cluster's processes, for people, tests and
 //! `frontdesk cluster signal`.
 
-use super::LocalClusterError;
 use super::cluster_files::replace_private_file;
+use super::error::LocalClusterError;
+use super::namespaces::NetworkNamespace;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 
 /// The file name in the cluster's folder.
@@ -32,14 +32,6 @@ pub(super) struct ProcessListEntry {
     /// Set if the process has its own network.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) namespace: Option<NetworkNamespace>,
-}
-
-/// The network namespace of one process.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct NetworkNamespace {
-    /// The name that `ip netns` lists.
-    pub(super) name: String,
-    pub(super) address: Ipv4Addr,
 }
 
 /// All processes. Every change is written to the file.

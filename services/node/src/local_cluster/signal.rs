@@ -1,7 +1,8 @@
 //! `frontdesk cluster signal`: sends a signal to processes of a cluster by name.
 
+use super::error::LocalClusterError;
 use super::process_list::{self, ProcessListEntry};
-use super::{LocalClusterError, supervised_process};
+use super::supervised_process;
 use crate::cli::{ProcessSignal, SendSignalArgs};
 use rustix::process::{Pid, Signal, kill_process};
 

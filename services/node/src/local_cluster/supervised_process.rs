@@ -1,9 +1,10 @@
 //! Starts a process of the cluster, restarts it when it ends, and stops it.
 
-use super::LocalClusterError;
 use super::cluster_files::ClusterFiles;
+use super::error::LocalClusterError;
 use super::layout::{ClusterLayout, PlannedProcess};
-use super::process_list::{NetworkNamespace, ProcessList, ProcessListEntry};
+use super::namespaces::NetworkNamespace;
+use super::process_list::{ProcessList, ProcessListEntry};
 use crate::ctl::request_health_listener;
 use frontdesk_runtime::tasks;
 use rustix::process::{Pid, Signal, kill_process};

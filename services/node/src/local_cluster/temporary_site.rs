@@ -1,6 +1,6 @@
 //! Runs a test on a site of its own, and deletes that site.
 
-use super::LocalClusterError;
+use super::error::LocalClusterError;
 use crate::operator_identity::current_operator;
 use crate::sites::wait_for_site_deletion;
 use frontdesk_core::ids::SiteId;

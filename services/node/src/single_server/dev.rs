@@ -1,8 +1,9 @@
 //! `frontdesk dev`: one process with a demo site, a mailbox and local origins, for trials only.
 
+use super::SingleServer;
+use super::error::SingleServerError;
 use super::sample_shop::{connect_sample_card, connect_sample_sign_in};
 use super::sample_week::import_sample_week;
-use super::{SingleServer, SingleServerError};
 use crate::announcement::DevAnnouncement;
 use crate::cli::{DemoAccountsArgs, DevArgs};
 use crate::demo_accounts::prepare_demo_accounts;

@@ -5,7 +5,9 @@ pub(crate) mod acme;
 mod acme_challenge;
 mod acme_http;
 pub(crate) mod dev;
+mod error;
 mod sample_emails;
+mod sample_import;
 mod sample_questions;
 mod sample_routine;
 mod sample_shop;
@@ -15,75 +17,32 @@ mod upgrade_backup;
 
 use crate::desk_schemas::all_desk_schemas;
 use crate::gateway_attachments::GatewayAttachments;
-use crate::health_listener::{
-    self, AdminToken, AdminTokenTooShort, DebugPages, GatewayInspectorCell, HealthListenerState,
-};
+use crate::health_listener;
+use crate::health_listener::{AdminToken, DebugPages, GatewayInspectorCell, HealthListenerState};
 use crate::keys;
 use crate::keys::encryption_reload::EncryptionKeyReloader;
 use crate::private_folder::create_private_folder;
 use crate::process::ServerProcess;
 use crate::scheduled_backups::BackupSchedule;
 use crate::settings::FrontdeskSettings;
+pub(crate) use error::SingleServerError;
 use frontdesk_assistant::BuiltInModel;
-use frontdesk_core::ids::InvalidId;
 use frontdesk_core::presence::build_node_id;
-use frontdesk_desk::DeskError;
 use frontdesk_desk_store::attachments::{ATTACHMENTS_FOLDER, AttachmentStore, LocalAttachments};
 use frontdesk_desk_store::desk::DeskDatabase;
-use frontdesk_desk_store::sqlite::backup::{BackupError, BackupTarget};
-use frontdesk_gateway::{Gateway, GatewayStartError, ReadinessCheck};
-use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings, PresenceStartError};
-use frontdesk_rpc::ApiError;
+use frontdesk_desk_store::sqlite::backup::BackupTarget;
+use frontdesk_gateway::{Gateway, ReadinessCheck};
+use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings};
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::SteadyClock;
 use frontdesk_runtime::supervision::check_tasks_are_running;
-use frontdesk_store::sqlite::{DataFolder, SqliteJournal, SqliteOpenError};
+use frontdesk_store::sqlite::{DataFolder, SqliteJournal};
 use frontdesk_telemetry::traces::ProcessIdentity;
-use frontdesk_wiring::{
-    AllRoles, OneProcessError, OneProcessParts, RoleSettings, Wiring, start_all_roles,
-};
+use frontdesk_wiring::{AllRoles, OneProcessParts, RoleSettings, Wiring, start_all_roles};
 use futures::FutureExt as _;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum SingleServerError {
-    #[error(transparent)]
-    Process(#[from] crate::process::ProcessStartError),
-    #[error(transparent)]
-    Open(#[from] SqliteOpenError),
-    #[error(
-        "cannot make the backup before the upgrade ({0}): free some space, or make a backup \
-         elsewhere and set backup.before_upgrade to false"
-    )]
-    UpgradeBackup(#[from] BackupError),
-    #[error("{0}, or restore a backup from before the upgrade")]
-    TooOld(SqliteOpenError),
-    #[error("cannot start: {0}")]
-    Io(#[from] std::io::Error),
-    #[error(transparent)]
-    Presence(#[from] PresenceStartError),
-    #[error(transparent)]
-    Desk(#[from] DeskError),
-    #[error(transparent)]
-    Roles(#[from] OneProcessError),
-    #[error(transparent)]
-    Gateway(#[from] GatewayStartError),
-    #[error(transparent)]
-    Keys(#[from] keys::TokenKeysError),
-    #[error(transparent)]
-    Api(#[from] ApiError),
-    #[error(transparent)]
-    Id(#[from] InvalidId),
-    #[error(transparent)]
-    AdminToken(#[from] AdminTokenTooShort),
-    #[error("cannot print the addresses and accounts: {0}")]
-    Announce(#[from] serde_json::Error),
-    #[error("{0} has the data of `frontdesk {1}`: choose another folder with --data")]
-    FolderOfOtherCommand(PathBuf, &'static str),
-}
 
 /// The embedded storage that the roles share.
 struct EmbeddedStorage {

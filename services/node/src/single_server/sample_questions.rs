@@ -1,7 +1,8 @@
 //! Imports two weeks of the sample shop's conversations with its assistant, and sorts most of them.
 
-use super::sample_week::{DAY_SECONDS, build_import_request, call_desk, set_sample_outcome};
-use super::{SingleServer, SingleServerError};
+use super::SingleServer;
+use super::error::SingleServerError;
+use super::sample_import::{DAY_SECONDS, build_import_request, call_desk, set_sample_outcome};
 use crate::operator_identity::current_operator;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_rpc::desk::Desk as _;

@@ -1,7 +1,7 @@
 //! Generates the everyday conversations of the sample shop, so that reports have a week and the
 //! week before. They are all resolved.
 
-use super::sample_week::DAY_SECONDS;
+use super::sample_import::DAY_SECONDS;
 use frontdesk_desk_core::planning::simulator::SeededRandom;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{CustomerReference, ImportedAgent, ImportedConversation};

@@ -1,7 +1,8 @@
 //! Connects the demo site to the sign-in, the card and the actions of the demo shop.
 
-use super::sample_week::call_desk;
-use super::{SingleServer, SingleServerError};
+use super::SingleServer;
+use super::error::SingleServerError;
+use super::sample_import::call_desk;
 use crate::keys::derive_dev_key;
 use frontdesk_desk_core::identity::sign_in_settings::IdentityPublicKey;
 use frontdesk_desk_core::site::SiteConfig;

@@ -1,29 +1,23 @@
 //! Imports the samples of `frontdesk dev`: articles, and conversations moved into the last seven days.
 
+use super::SingleServer;
+use super::error::SingleServerError;
 use super::sample_emails::receive_sample_emails;
+use super::sample_import::{DAY_SECONDS, build_import_request, call_desk, set_sample_outcome};
 use super::sample_questions::import_sample_questions;
 use super::sample_routine::generate_routine_conversations;
-use super::{SingleServer, SingleServerError};
 use crate::operator_identity::current_operator;
 use frontdesk_core::conversation::MAX_IMPORTS_PER_REQUEST;
-use frontdesk_core::ids::SiteId;
-use frontdesk_core::principal::Principal;
 use frontdesk_desk::DevSite;
-use frontdesk_desk_rpc::api_methods::api_methods;
-use frontdesk_desk_rpc::desk_api::ForwardedCall;
 use frontdesk_proto::convert::timestamp_to_proto;
-use frontdesk_proto::method::UnaryRequest;
-use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{
-    ApplyConfigurationRequest, CreateArticleRequest, EnsureRoomRequest, ImportRecord,
-    ImportRecordsRequest, ImportResult, ImportedConversation, Outcome, PostToRoomRequest,
-    ReviewComment, SetReviewRequest, UpdateCustomerRequest,
+    ApplyConfigurationRequest, CreateArticleRequest, EnsureRoomRequest, ImportResult,
+    ImportedConversation, PostToRoomRequest, ReviewComment, SetReviewRequest,
+    UpdateCustomerRequest,
 };
-use frontdesk_rpc::ApiError;
 
 /// The present in the file: 2026-01-08T00:00:00Z.
 const FILE_END_SECONDS: i64 = 1_767_830_400;
-pub(super) const DAY_SECONDS: i64 = 86_400;
 
 pub(super) async fn import_sample_week(
     server: &SingleServer,
@@ -89,19 +83,6 @@ page_parameters: [checkout]";
     call_desk(server, site, switch).await.map(drop)
 }
 
-pub(super) fn set_sample_outcome(sample: &mut ImportedConversation) {
-    let has_reply = sample.messages.iter().any(|message| message.agent.is_some() && !message.note);
-    let outcome = match sample.assistant_outcome.as_str() {
-        _ if sample.resolved_at.is_none() => return,
-        "confirmed" => Outcome::Confirmed,
-        _ if has_reply => Outcome::Answered,
-        _ if sample.assignee.is_some() => Outcome::ClosedWithoutReply,
-        _ if sample.customer.is_some() => Outcome::Withdrawn,
-        _ => Outcome::Missed,
-    };
-    sample.set_outcome(outcome);
-}
-
 fn review_by_rating(
     (sample, result): (&ImportedConversation, ImportResult),
 ) -> Option<SetReviewRequest> {
@@ -117,37 +98,4 @@ fn review_by_rating(
         comments: vec![ReviewComment { seq: 0, text: text.into() }],
         ..Default::default()
     })
-}
-
-pub(super) async fn call_desk<R: UnaryRequest>(
-    server: &SingleServer,
-    site: &SiteId,
-    request: R,
-) -> Result<R::Answer, SingleServerError> {
-    let author = current_operator();
-    let id = author.id.as_uuid();
-    let role = author.role;
-    let name = author.name.clone();
-    let path = R::PATH;
-    let method = api_methods().into_iter().flatten().find(|method| method.grpc_path == path);
-    let call = ForwardedCall {
-        method: path.into(),
-        request: request.encode_to_vec(),
-        caller: Principal { site: site.clone(), role, id, name, is_bot: false },
-        sign_in: None,
-        author,
-        audit_action: method.and_then(|method| method.audit_action.clone()),
-        random_bytes: rand::random(),
-        timeout: std::time::Duration::from_secs(30),
-    };
-    let desk = &server.gateway_deps.desk_api;
-    let answer = desk.answer_forwarded_call(call).await?.into_result()?;
-    Ok(prost::Message::decode(answer.as_slice()).map_err(|e| ApiError::Internal(e.to_string()))?)
-}
-
-pub(super) fn build_import_request(conversations: &[ImportedConversation]) -> ImportRecordsRequest {
-    let records = conversations.iter().cloned().map(Record::Conversation);
-    ImportRecordsRequest {
-        records: records.map(|one| ImportRecord { record: Some(one) }).collect(),
-    }
 }

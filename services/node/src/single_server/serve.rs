@@ -1,7 +1,8 @@
 //! `frontdesk serve`: production on one machine. It must never turn on a convenience of `dev`.
 
+use super::SingleServer;
 use super::acme::{AcmeClient, CERTIFICATE_LINK};
-use super::{SingleServer, SingleServerError};
+use super::error::SingleServerError;
 use crate::cli::{OutputFormat, ServeArgs};
 use crate::operator_identity::current_operator;
 use crate::private_folder::reject_root_in_foreign_folder;

@@ -1,6 +1,6 @@
 //! Backs up the data folder before this program upgrades it, and removes such backups after a week.
 
-use super::SingleServerError;
+use super::error::SingleServerError;
 use crate::desk_schemas::all_desk_schemas;
 use crate::settings::FrontdeskSettings;
 use frontdesk_desk_store::desk::MigrationError;

@@ -1,6 +1,6 @@
 //! Plots server memory against connections, with the fitted line.
 
-use super::{labelled_ticks, number_axis_from_zero, render_plot_figure};
+use super::figure::{labelled_ticks, number_axis_from_zero, render_plot_figure};
 use crate::number_format::format_bytes;
 use crate::results::RunResult;
 use crate::results::svg::{PlotAxis, PlotLine, PlotLineStyle, PlotPoint, SvgPlot, value_range};

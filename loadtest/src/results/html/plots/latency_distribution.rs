@@ -1,7 +1,9 @@
 //! Plots latency percentiles on the axis 1/(1−q), as HdrHistogram does. Each decade adds another
 //! nine, so that the slowest messages are as visible as the rest.
 
-use super::{describe_line_ranges, latency_axis, render_plot_figure, render_unmeasured_plot};
+use super::figure::{
+    describe_line_ranges, latency_axis, render_plot_figure, render_unmeasured_plot,
+};
 use crate::results::svg::axis_scale::AxisScale;
 use crate::results::svg::{PlotAxis, PlotLine, PlotLineStyle, SvgPlot, value_range};
 use crate::results::{LatencyDistribution, RunResult};

@@ -1,16 +1,13 @@
-//! The plots of the report and their axes.
+//! The plots of the report.
 
 mod connection_memory;
+mod figure;
 mod latency_distribution;
 mod time_plots;
 
-use time_plots::TimePlotRenderer;
-
-use crate::number_format::{format_micros, format_number};
 use crate::results::RunResult;
-use crate::results::svg::axis_scale::AxisScale;
-use crate::results::svg::{PlotAxis, PlotLine, SvgPlot, value_range};
 use maud::{Markup, html};
+use time_plots::TimePlotRenderer;
 
 pub(super) fn render_plots(result: &RunResult) -> Markup {
     html! {
@@ -23,59 +20,5 @@ pub(super) fn render_plots(result: &RunResult) -> Markup {
         (TimePlotRenderer::from_result(result).render_time_plots())
         @if let Some(slope) = connection_memory::render_connection_memory_plot(result) { (slope) }
         (latency_distribution::render_latency_distribution_plot(result))
-    }
-}
-
-/// Starts at zero.
-fn number_axis_from_zero(max_value: f64) -> PlotAxis {
-    let scale = AxisScale::from_zero_to(max_value);
-    PlotAxis { ticks: labelled_ticks(&scale, 4), scale }
-}
-
-fn labelled_ticks(scale: &AxisScale, count: u32) -> Vec<(f64, String)> {
-    scale.tick_values(count).into_iter().map(|tick| (tick, format_number(tick))).collect()
-}
-
-/// Logarithmic, in milliseconds. Zero cannot be shown, so the axis starts at a microsecond or
-/// above.
-fn latency_axis(min_ms: f64, max_ms: f64) -> PlotAxis {
-    let scale = AxisScale::logarithmic(min_ms.max(0.001), max_ms.max(0.001));
-    let ticks = scale.tick_values(0).into_iter().map(|ms| (ms, format_micros(ms * 1e3))).collect();
-    PlotAxis { scale, ticks }
-}
-
-/// Describes the range of each line in words.
-fn describe_line_ranges(lines: &[PlotLine]) -> String {
-    let line_ranges = lines.iter().rev().filter_map(|line| {
-        let (least, most) = value_range(&line.points)?;
-        Some(format!("{}: {} to {}", line.label, format_number(least), format_number(most)))
-    });
-    line_ranges.collect::<Vec<_>>().join("; ")
-}
-
-/// A plot with caption and legend. The legend starts with the line that is drawn last. `values`
-/// contains one text for each line, which the page's script shows under the pointer.
-fn render_plot_figure(chart: &SvgPlot<'_>, values: Option<&[String]>) -> Markup {
-    html! {
-        figure {
-            figcaption {
-                span.name { (chart.title) }
-                span.legend {
-                    @for (index, line) in chart.lines.iter().enumerate().rev() {
-                        @let values = values.and_then(|values| values.get(index));
-                        span.key.(line.css_class) data-values=[values] { (line.label) }
-                    }
-                }
-            }
-            div.plot { (chart.render_svg()) }
-        }
-    }
-}
-
-fn render_unmeasured_plot(title: &str) -> Markup {
-    html! {
-        figure.absent {
-            figcaption { span.name { (title) } span.legend { "not measured" } }
-        }
     }
 }

@@ -1,6 +1,6 @@
 //! Plots over the time of the run. All have the same horizontal axis, with phases and faults.
 
-use super::{
+use super::figure::{
     describe_line_ranges, latency_axis, number_axis_from_zero, render_plot_figure,
     render_unmeasured_plot,
 };

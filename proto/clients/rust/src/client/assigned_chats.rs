@@ -33,7 +33,7 @@ impl AssignmentStep {
 }
 
 impl AssignedChats {
-    pub(super) fn new(client: Client) -> Self {
+    fn new(client: Client) -> Self {
         let steps = [AssignmentStep::SetChosenStatus, AssignmentStep::ListChats].into();
         let notices = ClientNotices::new(client.clone(), client.0.notices.resubscribe());
         Self { notices, client, steps, served: HashMap::new() }
@@ -127,4 +127,13 @@ impl AssignedChats {
 fn is_gone(error: &ClientError) -> bool {
     let code = error.rejection().map(|rejection| rejection.code());
     matches!(code, Some(ErrorCode::FailedPrecondition | ErrorCode::NotFound))
+}
+
+impl Client {
+    /// For bots and agents: goes online, accepts every offer, and hands out the chats. If the
+    /// program has chosen another status with [`SetStatus`](crate::v1::SetStatus), the client keeps
+    /// that one.
+    pub fn assigned_chats(&self) -> AssignedChats {
+        AssignedChats::new(self.clone())
+    }
 }

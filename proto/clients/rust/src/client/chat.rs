@@ -34,7 +34,7 @@ pub struct Chat {
 }
 
 impl Chat {
-    pub(super) async fn follow(client: Client, id: &str, seq: u32) -> Result<Self, ClientError> {
+    async fn follow(client: Client, id: &str, seq: u32) -> Result<Self, ClientError> {
         let (events, answer) = subscribe(&client, id, seq).await?;
         let state = client.receive_answer::<Subscribe>(answer).await?;
         Ok(Self {
@@ -254,4 +254,20 @@ async fn subscribe(
     let (reply, answer) = oneshot::channel();
     client.send_command(ClientCommand::Follow(conversation_id.to_owned(), reader, reply)).await?;
     Ok((events, answer))
+}
+
+impl Client {
+    /// Follows an existing chat from its first event.
+    ///
+    /// # Errors
+    ///
+    /// Rejected with `NotFound` if the chat does not exist or this person may not read it.
+    pub async fn chat(&self, conversation_id: &str) -> Result<Chat, ClientError> {
+        self.chat_after(conversation_id, 0).await
+    }
+
+    /// Like [`Client::chat`], but begins after the event with this `seq`.
+    pub async fn chat_after(&self, conversation_id: &str, seq: u32) -> Result<Chat, ClientError> {
+        Chat::follow(self.clone(), conversation_id, seq).await
+    }
 }

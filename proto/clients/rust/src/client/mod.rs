@@ -2,19 +2,23 @@
 //! send commands to it.
 
 mod assigned_chats;
-mod builders;
 mod chat;
 mod chat_readers;
 mod error;
+mod message_builder;
+mod notice_reader;
 mod notices;
+mod start_builder;
 mod storage;
 mod task;
 
 pub use assigned_chats::AssignedChats;
-pub use builders::{MessageBuilder, QueuedMessage, StartBuilder};
 pub use chat::Chat;
 pub use error::ClientError;
-pub use notices::{ClientNotice, ClientNotices};
+pub use message_builder::{MessageBuilder, QueuedMessage};
+pub use notice_reader::ClientNotices;
+pub use notices::ClientNotice;
+pub use start_builder::StartBuilder;
 
 use crate::v1::client_frame::Request;
 use crate::v1::{
@@ -141,42 +145,10 @@ impl Client {
         self.0.status.borrow().token.clone()
     }
 
-    /// Prepares a new chat. Only visitors may start one.
-    pub fn start(&self) -> StartBuilder<'_> {
-        StartBuilder::new(self)
-    }
-
-    /// Follows an existing chat from its first event.
-    ///
-    /// # Errors
-    ///
-    /// Rejected with `NotFound` if the chat does not exist or this person may not read it.
-    pub async fn chat(&self, conversation_id: &str) -> Result<Chat, ClientError> {
-        self.chat_after(conversation_id, 0).await
-    }
-
-    /// Like [`Client::chat`], but begins after the event with this `seq`.
-    pub async fn chat_after(&self, conversation_id: &str, seq: u32) -> Result<Chat, ClientError> {
-        Chat::follow(self.clone(), conversation_id, seq).await
-    }
-
     /// The open chats of this visitor or agent, the newest first; at most 100.
     pub async fn list_chats(&self) -> Result<Vec<ConversationState>, ClientError> {
         let request = ListConversations { limit: MAX_LISTED_CHATS, include_resolved: false };
         Ok(self.request(request).await?.conversations)
-    }
-
-    /// For bots and agents: goes online, accepts every offer, and hands out the chats. If the
-    /// program has chosen another status with [`SetStatus`], the client keeps that one.
-    pub fn assigned_chats(&self) -> AssignedChats {
-        AssignedChats::new(self.clone())
-    }
-
-    /// Returns the notices: offers, typing hints, queue positions and connection changes. The first
-    /// call gets the notices since the client was opened, and later calls get new ones.
-    pub fn notices(&self) -> ClientNotices {
-        let first = self.0.first_notices.lock().unwrap_or_else(PoisonError::into_inner).take();
-        ClientNotices::new(self.clone(), first.unwrap_or_else(|| self.0.notices.resubscribe()))
     }
 
     /// Sends any request of the protocol, such as [`SetTags`](crate::v1::SetTags), and returns its

@@ -1,31 +1,16 @@
 //! Drives the open connection of a session: reads, writes, and runs its timers.
 
-use super::next_connection::{NextConnection, SessionTokenState, WelcomedConnection};
+use super::connection_state::{
+    NextConnection, OpenConnection, OutgoingItem, SessionTokenState, WelcomedConnection,
+};
 use super::pending_requests::RequestInitiator;
 use super::{ClientSession, ClientSessionError, SessionUpdate};
 use crate::codec::BatchPacker;
-use crate::connection::GatewayConnection;
 use crate::disconnect::DisconnectReason;
 use frontdesk_schema::v1::client_frame::Request;
-use frontdesk_schema::v1::{ClientFrame, RefreshToken, Subscribe};
+use frontdesk_schema::v1::{ClientFrame, RefreshToken};
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 use tokio::time::Instant;
-
-/// A connection that has had its Welcome.
-pub(super) struct OpenConnection {
-    halves: GatewayConnection,
-    /// Something was handed to the sender and not yet flushed.
-    needs_flush: bool,
-}
-
-/// An entry in the queue of frames to send.
-pub(super) enum OutgoingItem {
-    /// The id of a pending request.
-    Request(u32),
-    /// A request that is sent once and never repeated.
-    BestEffortRequest(Box<Request>),
-}
 
 impl ClientSession {
     pub(super) fn poll_update(
@@ -110,15 +95,8 @@ impl ClientSession {
         Ok(())
     }
 
-    pub(super) fn queue_item_if_connected(&mut self, outgoing: OutgoingItem) {
-        // While disconnected, hints are dropped. Pending requests are queued after the Welcome.
-        if self.connection.is_some() {
-            self.outgoing_items.push_back(outgoing);
-        }
-    }
-
     /// Closes the previous connection, if there still is one, and goes on with the new one.
-    pub(super) fn switch_to_connection(&mut self, welcomed: WelcomedConnection) {
+    fn switch_to_connection(&mut self, welcomed: WelcomedConnection) {
         let WelcomedConnection { connection: halves, first_batch, resumed_ids, has_overlapped } =
             welcomed;
         let open = Box::new(OpenConnection { halves, needs_flush: false });
@@ -151,29 +129,6 @@ impl ClientSession {
         self.handle_server_batch(first_batch);
     }
 
-    /// Subscribes again after the last seen event. The session's user does not see the answer.
-    pub(super) fn resubscribe(&mut self, conversation: &str) {
-        let cursor = self.cursor_after_last_event(conversation);
-        if let Some(tracker) = self.event_trackers.get_mut(conversation) {
-            tracker.start_resubscription(cursor.seq);
-        }
-        let subscribe = Request::Subscribe(Subscribe { cursor: Some(cursor) });
-        match self.pending_requests.add_request(subscribe, RequestInitiator::Resubscription) {
-            Some(id) => self.queue_item_if_connected(OutgoingItem::Request(id)),
-            // Too many requests are pending to add a Subscribe. A reconnect resumes instead.
-            None => self.handle_disconnect(&DisconnectReason::ConnectionLost(
-                "too many unanswered requests".into(),
-            )),
-        }
-    }
-
-    /// Closes the open connection and plans the next one.
-    pub(super) fn handle_disconnect(&mut self, reason: &DisconnectReason) {
-        self.connection = None;
-        self.outgoing_items.clear();
-        self.plan_next_connection(reason);
-    }
-
     /// Waits for the next deadline, and runs the actions that are due.
     fn poll_timer(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let Some(next) = self.next_timer_at() else { return Poll::Pending };
@@ -196,11 +151,6 @@ impl ClientSession {
         }
         let others = [connect_at, self.pending_requests.next_repeat_at(), self.token_refresh_at];
         Some(others.into_iter().flatten().fold(self.silence_check_at, Instant::min))
-    }
-
-    /// Returns when the server counts as gone: after two ping intervals plus 1 s of silence.
-    pub(super) fn silence_deadline(&self) -> Instant {
-        self.last_received_at + self.ping_interval * 2 + Duration::from_secs(1)
     }
 
     fn run_due_actions(&mut self, now: Instant) {
@@ -232,5 +182,26 @@ impl ClientSession {
         while let Some(id) = self.pending_requests.take_due_repeat(now) {
             self.queue_item_if_connected(OutgoingItem::Request(id));
         }
+    }
+
+    /// Returns whether anything has changed.
+    fn poll_next_connection(&mut self, cx: &mut Context<'_>) -> bool {
+        match &mut self.next_connection {
+            NextConnection::NotNeeded | NextConnection::DueAt(_) => return false,
+            NextConnection::SigningIn(signing_in) => {
+                let Poll::Ready(result) = signing_in.as_mut().poll(cx) else { return false };
+                self.next_connection = NextConnection::NotNeeded;
+                self.handle_sign_in_result(result);
+            }
+            NextConnection::Opening(opening) => {
+                let Poll::Ready(result) = opening.as_mut().poll(cx) else { return false };
+                self.next_connection = NextConnection::NotNeeded;
+                match result {
+                    Ok(welcomed) => self.switch_to_connection(welcomed),
+                    Err(reason) => self.plan_next_connection(&reason),
+                }
+            }
+        }
+        true
     }
 }

@@ -1,6 +1,6 @@
 //! Handles the frames that a session receives.
 
-use super::next_connection::SessionTokenState;
+use super::connection_state::{OutgoingItem, SessionTokenState};
 use super::pending_requests::{PendingRequest, RequestErrorOutcome, RequestInitiator};
 use super::{ClientSession, SessionUpdate};
 use crate::codec::BatchLimits;
@@ -10,7 +10,9 @@ use crate::{duration_from_proto, timestamp_from_proto};
 use frontdesk_schema::protobuf_time::ProtoTimestamp;
 use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
-use frontdesk_schema::v1::{Error, ErrorCode, EventPush, Pong, ServerBatch, ServerFrame, Welcome};
+use frontdesk_schema::v1::{
+    Error, ErrorCode, EventPush, Pong, ServerBatch, ServerFrame, Subscribe, Welcome,
+};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -200,5 +202,26 @@ impl ClientSession {
             return self.resubscribe(&conversation);
         }
         self.updates.push_back(SessionUpdate::SubscriptionRejected { conversation, error });
+    }
+
+    /// Subscribes again after the last seen event. The session's user does not see the answer.
+    pub(super) fn resubscribe(&mut self, conversation: &str) {
+        let cursor = self.cursor_after_last_event(conversation);
+        if let Some(tracker) = self.event_trackers.get_mut(conversation) {
+            tracker.start_resubscription(cursor.seq);
+        }
+        let subscribe = Request::Subscribe(Subscribe { cursor: Some(cursor) });
+        match self.pending_requests.add_request(subscribe, RequestInitiator::Resubscription) {
+            Some(id) => self.queue_item_if_connected(OutgoingItem::Request(id)),
+            // Too many requests are pending to add a Subscribe. A reconnect resumes instead.
+            None => self.handle_disconnect(&DisconnectReason::ConnectionLost(
+                "too many unanswered requests".into(),
+            )),
+        }
+    }
+
+    /// Returns when the server counts as gone: after two ping intervals plus 1 s of silence.
+    pub(super) fn silence_deadline(&self) -> Instant {
+        self.last_received_at + self.ping_interval * 2 + Duration::from_secs(1)
     }
 }

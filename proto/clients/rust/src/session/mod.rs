@@ -7,10 +7,13 @@
 //! requests may run in a different order if one of them has to be repeated.
 
 mod connection;
+mod connection_state;
 mod frame_handling;
 mod next_connection;
 mod pending_requests;
 mod requests;
+mod sign_in;
+mod updates;
 
 use super::codec::{BatchLimits, Transport};
 use super::disconnect::DisconnectReason;
@@ -19,23 +22,16 @@ use super::gateway_address::GatewayAddress;
 use super::login::Login;
 use super::reconnect_backoff::ReconnectBackoff;
 use super::token_client::TokenError;
-use connection::{OpenConnection, OutgoingItem};
+use connection_state::{NextConnection, OpenConnection, OutgoingItem, SessionTokenState};
 use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{Cursor, Error, EventPush, Welcome};
-use next_connection::{NextConnection, SessionTokenState};
 use pending_requests::{PendingRequests, RequestInitiator};
 use std::collections::{HashMap, VecDeque};
-use std::future::poll_fn;
-use std::ops::ControlFlow;
 use std::pin::Pin;
 use std::time::Duration;
 use tokio::time::{Instant, Sleep};
 
-/// The timeout of one `wait_for_update` call, including any reconnects.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
-/// The maximum number of other updates that `wait_for_update` buffers while it waits.
-const MAX_SKIPPED_UPDATES: usize = 100_000;
 /// The number of unfollowed conversations to remember, so that their events still in transit can be
 /// dropped.
 const MAX_UNFOLLOWED_CONVERSATIONS: usize = 256;
@@ -79,8 +75,7 @@ impl ClientSessionSettings {
         login: Login,
         previous_token: &str,
     ) -> Result<Self, TokenError> {
-        let token =
-            next_connection::fetch_token(&address, transport, &login, previous_token).await?;
+        let token = sign_in::fetch_token(&address, transport, &login, previous_token).await?;
         Ok(Self { login: Some(login), ..Self::new(address, transport, token.token) })
     }
 }
@@ -311,75 +306,10 @@ impl ClientSession {
         }
     }
 
-    /// Drops the connection as if the network had failed, and reconnects after the usual backoff.
-    /// Does nothing if no connection is open or opening.
-    pub fn drop_connection_and_reconnect(&mut self) {
-        if self.connection.is_some() || matches!(self.next_connection, NextConnection::Opening(_)) {
-            self.next_connection = NextConnection::NotNeeded;
-            self.handle_disconnect(&DisconnectReason::ConnectionLost("on purpose".into()));
-        }
-    }
-
-    /// Drives the connection until the next update arrives. Fails only when the session has stopped
-    /// permanently. Safe to cancel.
-    pub async fn next_update(&mut self) -> Result<SessionUpdate, ClientSessionError> {
-        self.restore_skipped_updates();
-        poll_fn(|cx| self.poll_update(cx)).await
-    }
-
-    /// Returns the next buffered update, if any, without using the network.
-    pub fn next_buffered_update(&mut self) -> Option<SessionUpdate> {
-        self.restore_skipped_updates();
-        self.updates.pop_front()
-    }
-
-    /// Sends a request and waits up to 60 s for its answer, repeating it if needed. A rejection
-    /// becomes [`RequestError::Rejected`]. Other updates stay buffered for
-    /// [`ClientSession::next_update`].
-    pub async fn send_request(&mut self, request: Request) -> Result<Frame, RequestError> {
-        let id = self.queue_request(request)?;
-        self.wait_for_update(|incoming| match incoming {
-            SessionUpdate::Answer { id: answered_id, frame } if answered_id == id => {
-                ControlFlow::Break(match *frame {
-                    Frame::Error(error) => Err(RequestError::Rejected(Box::new(error))),
-                    frame => Ok(frame),
-                })
-            }
-            other => ControlFlow::Continue(other),
-        })
-        .await?
-    }
-
-    /// Waits up to 60 s until `pick` returns `Break`. Updates that it returns in `Continue` stay
-    /// buffered, in order, for [`ClientSession::next_update`]. Safe to cancel.
-    pub async fn wait_for_update<T>(
-        &mut self,
-        mut pick: impl FnMut(SessionUpdate) -> ControlFlow<T, SessionUpdate>,
-    ) -> Result<T, RequestError> {
-        self.restore_skipped_updates();
-        let picking = async {
-            loop {
-                match pick(poll_fn(|cx| self.poll_update(cx)).await?) {
-                    ControlFlow::Break(picked) => return Ok(picked),
-                    ControlFlow::Continue(_)
-                        if self.skipped_updates.len() >= MAX_SKIPPED_UPDATES =>
-                    {
-                        return Err(RequestError::TooManyUpdates(MAX_SKIPPED_UPDATES));
-                    }
-                    ControlFlow::Continue(other) => self.skipped_updates.push_back(other),
-                }
-            }
-        };
-        let picked = tokio::time::timeout(REQUEST_TIMEOUT, picking).await;
-        self.restore_skipped_updates();
-        picked.unwrap_or(Err(RequestError::Timeout(REQUEST_TIMEOUT)))
-    }
-
-    /// Puts the skipped updates back at the front of the queue.
-    fn restore_skipped_updates(&mut self) {
-        if !self.skipped_updates.is_empty() {
-            self.skipped_updates.append(&mut self.updates);
-            std::mem::swap(&mut self.skipped_updates, &mut self.updates);
+    fn queue_item_if_connected(&mut self, outgoing: OutgoingItem) {
+        // While disconnected, hints are dropped. Pending requests are queued after the Welcome.
+        if self.connection.is_some() {
+            self.outgoing_items.push_back(outgoing);
         }
     }
 }

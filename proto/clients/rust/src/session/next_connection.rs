@@ -1,49 +1,22 @@
 //! Opens the next connection of a session: waits, signs in if needed, connects, and reads the
 //! Welcome. An open connection stays in use until the next one has its Welcome.
 
+use super::connection_state::{NextConnection, SessionTokenState, WelcomedConnection};
+use super::sign_in::fetch_token;
 use super::{ClientSession, ClientSessionError, SessionUpdate};
 use crate::codec::Transport;
 use crate::connection::GatewayConnection;
 use crate::disconnect::{DisconnectReason, ReconnectAdvice};
 use crate::gateway_address::GatewayAddress;
-use crate::login::Login;
-use crate::token_client::{TokenClient, TokenError};
+use crate::token_client::TokenError;
 use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{Hello, ServerBatch, Token};
-use futures::future::BoxFuture;
-use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::time::Instant;
 
 /// The maximum number of cursors in a Hello. Further conversations get a Subscribe afterwards.
 const MAX_HELLO_CURSORS: usize = 100;
 const WELCOME_TIMEOUT: Duration = Duration::from_secs(20);
-
-pub(super) enum NextConnection {
-    NotNeeded,
-    DueAt(Instant),
-    SigningIn(BoxFuture<'static, Result<Token, TokenError>>),
-    Opening(BoxFuture<'static, Result<WelcomedConnection, DisconnectReason>>),
-}
-
-pub(super) struct WelcomedConnection {
-    pub(super) connection: GatewayConnection,
-    /// Begins with the Welcome.
-    pub(super) first_batch: ServerBatch,
-    /// The conversations whose cursors the Hello had.
-    pub(super) resumed_ids: Vec<String>,
-    /// The previous connection was still open when the Hello was written.
-    pub(super) has_overlapped: bool,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum SessionTokenState {
-    Usable,
-    /// The session must sign in before it connects again.
-    Stale,
-    /// The session has signed in again, and no gateway has accepted the new token yet.
-    Untried,
-}
 
 impl ClientSession {
     pub(super) fn start_next_connection(&mut self) {
@@ -70,28 +43,7 @@ impl ClientSession {
         self.next_connection = NextConnection::Opening(Box::pin(opening));
     }
 
-    /// Returns whether anything has changed.
-    pub(super) fn poll_next_connection(&mut self, cx: &mut Context<'_>) -> bool {
-        match &mut self.next_connection {
-            NextConnection::NotNeeded | NextConnection::DueAt(_) => return false,
-            NextConnection::SigningIn(signing_in) => {
-                let Poll::Ready(result) = signing_in.as_mut().poll(cx) else { return false };
-                self.next_connection = NextConnection::NotNeeded;
-                self.handle_sign_in_result(result);
-            }
-            NextConnection::Opening(opening) => {
-                let Poll::Ready(result) = opening.as_mut().poll(cx) else { return false };
-                self.next_connection = NextConnection::NotNeeded;
-                match result {
-                    Ok(welcomed) => self.switch_to_connection(welcomed),
-                    Err(reason) => self.plan_next_connection(&reason),
-                }
-            }
-        }
-        true
-    }
-
-    fn handle_sign_in_result(&mut self, result: Result<Token, TokenError>) {
+    pub(super) fn handle_sign_in_result(&mut self, result: Result<Token, TokenError>) {
         match result {
             Ok(token) => {
                 self.settings.token = token.token;
@@ -147,20 +99,22 @@ impl ClientSession {
         self.next_connection = NextConnection::NotNeeded;
         self.failure = Some(Box::new(error));
     }
-}
 
-/// Signs in over gRPC only if the session uses it, because many proxies do not pass it.
-pub(super) async fn fetch_token(
-    address: &GatewayAddress,
-    transport: Transport,
-    login: &Login,
-    previous_token: &str,
-) -> Result<Token, TokenError> {
-    let tokens = match transport {
-        Transport::Grpc => TokenClient::new(address)?,
-        Transport::WebSocketJson | Transport::WebSocketProtobuf => TokenClient::over_http(address),
-    };
-    login.fetch_token(&tokens, previous_token).await
+    /// Closes the open connection and plans the next one.
+    pub(super) fn handle_disconnect(&mut self, reason: &DisconnectReason) {
+        self.connection = None;
+        self.outgoing_items.clear();
+        self.plan_next_connection(reason);
+    }
+
+    /// Drops the connection as if the network had failed, and reconnects after the usual backoff.
+    /// Does nothing if no connection is open or opening.
+    pub fn drop_connection_and_reconnect(&mut self) {
+        if self.connection.is_some() || matches!(self.next_connection, NextConnection::Opening(_)) {
+            self.next_connection = NextConnection::NotNeeded;
+            self.handle_disconnect(&DisconnectReason::ConnectionLost("on purpose".into()));
+        }
+    }
 }
 
 async fn open_until_welcome(

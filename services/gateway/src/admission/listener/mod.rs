@@ -12,7 +12,7 @@ pub(crate) use peeked_socket::PeekedSocket;
 
 pub(crate) use request_admission::CHAT_METHOD_PATH;
 
-use crate::admission::AdmissionState;
+use super::state::AdmissionState;
 use crate::admission::busy_time::{check_busy_time, limit_busy_time};
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;

@@ -3,12 +3,12 @@
 //! These budgets are not shared between networks, so a flood never makes a health check fail.
 
 use super::request_body::{BodyMemory, LimitedRequestBody};
-use crate::admission::AdmissionState;
 use crate::admission::busy_time::{check_busy_time, limit_busy_time};
 use crate::admission::http_error;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::media_types::is_native_grpc;
 use crate::admission::peer_address::PeerAddress;
+use crate::admission::state::AdmissionState;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::Request;

@@ -1,9 +1,9 @@
 //! Limits what a client can hold by sending a request body slowly: a body without progress ends,
 //! and a large body draws on a budget for its memory.
 
-use crate::admission::AdmissionState;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
+use crate::admission::state::AdmissionState;
 use axum::body::Body;
 use bytes::Bytes;
 use frontdesk_core::limits::Resource;

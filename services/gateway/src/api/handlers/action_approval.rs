@@ -1,7 +1,7 @@
 //! Approves or denies an action of the assistant that a customer has confirmed.
 
-use super::Handlers;
 use super::conversation_changes::submit_command;
+use super::table::GatewayHandlers;
 use crate::api::calls::Call;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::Seq;
@@ -9,7 +9,7 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use serde_json::json;
 
-pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
+pub(super) fn add_handlers(GatewayHandlers { signed_in, .. }: &mut GatewayHandlers) {
     signed_in.add(decide_action);
 }
 

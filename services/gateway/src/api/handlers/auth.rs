@@ -1,6 +1,6 @@
 //! The calls that issue tokens to visitors, the staff and bots.
 
-use super::Handlers;
+use super::table::GatewayHandlers;
 use crate::admission::call_rejection::CallRejection;
 use crate::api::calls::PublicCall;
 use crate::identity::api_keys::sign_in_with_api_key;
@@ -13,7 +13,7 @@ use frontdesk_desk_rpc::sign_in::TwoFactorStep;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.public.add(issue_visitor_token);
     handlers.public.add(issue_visitor_challenge);
     handlers.public.add(sign_in);

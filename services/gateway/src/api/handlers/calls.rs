@@ -1,15 +1,15 @@
 //! Offers a call as an ordinary reply, so that every channel carries its link. Only an agent who
 //! may reply can therefore call.
 
-use super::Handlers;
 use super::conversation_changes::{admit_change, create_message, submit_command};
+use super::table::GatewayHandlers;
 use crate::api::calls::{Call, PublicCall};
 use frontdesk_core::limits::Resource;
 use frontdesk_desk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.signed_in.add(offer_call);
     handlers.public.add(sync_call);
 }

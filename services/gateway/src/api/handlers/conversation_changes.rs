@@ -1,10 +1,9 @@
 //! Changes conversations for the staff and for keys. Each change must pass `ConversationEditor`,
 //! which the live frames use too.
 
-use super::Handlers;
 use super::conversations::{read_events, state_with_customer_name};
+use super::table::GatewayHandlers;
 use crate::api::calls::Call;
-use crate::deps::COMMAND_DEADLINE;
 use crate::identity::queue_limit::load_readable_summary;
 use crate::live::requests::common::parse_reply_id;
 use crate::live::requests::conversation_editor::ConversationChange;
@@ -30,13 +29,16 @@ use frontdesk_rpc::ApiError;
 use futures::stream::{StreamExt as _, iter};
 use serde_json::json;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::time::Instant;
 use uuid::Uuid;
 
 const MAX_BATCH_CONVERSATIONS: usize = 100;
 const MAX_PARALLEL_CHANGES: usize = 16;
+/// A batch begins no further change after this time.
+const MAX_BATCH_TIME: Duration = Duration::from_secs(10);
 
-pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
+pub(super) fn add_handlers(GatewayHandlers { signed_in, .. }: &mut GatewayHandlers) {
     macro_rules! add_changes {
         ($($change:ident($request:ident)),*) => {$(
             signed_in.add(|call, request: v1::$request| {
@@ -103,7 +105,7 @@ async fn change_several(
     let ids = iter(request.conversation_ids).enumerate();
     let results = ids.map(|(nth, conversation_id): (usize, String)| async move {
         let change = with_seen_seq(change.clone(), seen_seqs.get(nth).copied());
-        let result = match started_at.elapsed() < COMMAND_DEADLINE {
+        let result = match started_at.elapsed() < MAX_BATCH_TIME {
             true => apply_change(call, &conversation_id, change).await,
             false => Err(ApiError::unavailable("the earlier changes took too long")),
         };

@@ -1,16 +1,15 @@
 //! Exchanges the secret of an email's link for a token. An email may be forwarded, so the token
 //! opens none of the visitor's other conversations.
 
-use super::Handlers;
-use crate::api::ApiState;
+use super::table::GatewayHandlers;
 use crate::api::calls::PublicCall;
+use crate::api::state::ApiState;
 use crate::identity::audit::{ConversationAccess, record_conversation_access};
-use crate::identity::auth::{
-    EXPIRED_VISITOR_TOKEN_GRACE, issue_token_with_lifetime, visitor_principal,
-};
+use crate::identity::auth::EXPIRED_VISITOR_TOKEN_GRACE;
 use crate::identity::conversation_links::current_link_basis;
 use crate::identity::page_origins::is_origin_allowed;
 use crate::identity::session_basis::ConversationScope;
+use crate::identity::token_issuing::{issue_token_with_lifetime, visitor_principal};
 use crate::identity::tokens::TokenContent;
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
 use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary, MAX_TEXT_BYTES};
@@ -32,7 +31,7 @@ use ring::digest::{SHA256, digest};
 /// An open page loses its access at most this long after its link has expired.
 const LINK_TOKEN_LIFETIME: Millis = Millis::from_mins(60);
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.public.add(open_conversation_link);
     handlers.public.add(reply_through_link);
 }

@@ -1,17 +1,16 @@
 //! Reads and follows a site's conversations.
 
-use super::Handlers;
+use super::table::GatewayHandlers;
 use crate::api::calls::Call;
 use crate::api::streams::AnswerStream;
-use crate::deps::{COMMAND_DEADLINE, with_deadline};
+use crate::deps::with_deadline;
 use crate::identity::audit::{conversation_audit_details, is_audited_access};
 use crate::identity::queue_limit::load_readable_summary;
 use crate::identity::session_basis::ConnectionCredentials;
 use crate::live::delivery::conversation_follower::start_conversation_follower;
 use crate::live::delivery::history_budget::read_page_within_budget;
-use crate::live::requests::common::{
-    DEFAULT_HISTORY_EVENTS, MAX_HISTORY_EVENTS, history_event_to_push,
-};
+use crate::live::frames::codec::history_event_to_push;
+use crate::live::requests::common::{DEFAULT_HISTORY_EVENTS, MAX_HISTORY_EVENTS};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::{Audience, UserRole};
@@ -26,8 +25,10 @@ use tokio::sync::mpsc;
 /// Events that may wait for a caller who follows a conversation.
 const MAX_QUEUED_EVENTS: usize = 64;
 const NAME_DEADLINE: Duration = Duration::from_secs(1);
+/// Covers the wait for the caller's budget and then the read of a page.
+const PAGE_DEADLINE: Duration = Duration::from_secs(10);
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.signed_in.add(list_events);
     handlers.signed_in.add(get_conversation);
     handlers.add_stream(follow_conversation);
@@ -104,7 +105,7 @@ pub(super) async fn read_events(
     let query = EventPageQuery::forwards(id, Some(call.caller()), Seq::new(after), limit);
     let requester = call.peer.signed_in_requester(call.caller());
     let page = read_page_within_budget(call, &requester, query);
-    let page = with_deadline(COMMAND_DEADLINE, "sessions", page).await?;
+    let page = with_deadline(PAGE_DEADLINE, "sessions", page).await?;
     page.events.iter().map(history_event_to_push).collect()
 }
 

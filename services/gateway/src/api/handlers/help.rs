@@ -1,6 +1,6 @@
 //! Lets a widget search and read the public articles of its site.
 
-use super::Handlers;
+use super::table::GatewayHandlers;
 use crate::api::calls::PublicCall;
 use crate::pages::help::HelpVisit;
 use frontdesk_core::text::cut_to_bytes;
@@ -13,7 +13,7 @@ use frontdesk_rpc::ApiError;
 /// The patterns of all articles are compared with it.
 const MAX_PAGE_BYTES: usize = 500;
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.public.add(search_help);
     handlers.public.add(read_help_article);
     handlers.public.add(count_help_outcome);

@@ -1,9 +1,9 @@
 //! Creates, lists and removes identity secrets. The desk keeps their records, and only the gateway
 //! can derive their values.
 
-use super::Handlers;
-use crate::api::ApiState;
+use super::table::GatewayHandlers;
 use crate::api::calls::Call;
+use crate::api::state::ApiState;
 use crate::identity::identity_secrets::derive_identity_secret;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::identity::sign_in_settings::IdentitySecretRecord;
@@ -17,7 +17,7 @@ const SECRET_ID_BYTES: usize = 8;
 /// A year.
 const MAX_OVERLAP_SECONDS: u64 = 366 * 24 * 3_600;
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.signed_in.add(create_identity_secret);
     handlers.signed_in.add(list_identity_secrets);
     handlers.signed_in.add(remove_identity_secret);

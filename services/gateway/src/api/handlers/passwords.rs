@@ -1,11 +1,11 @@
 //! Sets passwords and 2FA secrets, by a link or with the password. It also emails links, because
 //! only the gateway knows who must sign in with an OpenID provider instead.
 
-use super::Handlers;
 use super::routing::load_own_account;
+use super::table::GatewayHandlers;
 use crate::admission::call_rejection::CallRejection;
-use crate::api::ApiState;
 use crate::api::calls::{Call, PublicCall};
+use crate::api::state::ApiState;
 use crate::identity::auth::{account_accepts_token, admit_password_check, check_password_allowed};
 use crate::identity::sign_in::{
     SignInProof, issue_tokens_after_password, require_verified_account, verify_password,
@@ -20,7 +20,7 @@ use frontdesk_desk_rpc::sign_in::{SignInTimeAndAddress, TwoFactorProof, TwoFacto
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.public.add(read_password_link);
     handlers.public.add(use_password_link);
     handlers.public.add(request_password_reset);

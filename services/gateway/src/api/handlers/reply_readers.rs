@@ -1,9 +1,9 @@
 //! Tells the staff who can read a reply, and asks the owner of a claimed address to verify it.
 
-use super::Handlers;
 use super::conversation_changes::{admit_change, submit_command};
 use super::conversation_links::find_widget_page;
 use super::conversations::state_with_customer_name;
+use super::table::GatewayHandlers;
 use crate::api::calls::Call;
 use crate::identity::queue_limit::load_readable_summary;
 use frontdesk_core::conversation::{Command, ConversationSummary};
@@ -12,7 +12,7 @@ use frontdesk_proto::convert::customer_address_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.signed_in.add(get_reply_readers);
     handlers.signed_in.add(send_verification_email);
 }

@@ -1,6 +1,6 @@
 //! Shows agents and queues, and explains why a conversation got its queue and its agent.
 
-use super::Handlers;
+use super::table::GatewayHandlers;
 use crate::api::calls::Call;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::queue_routes::{VisitContext, choose_route};
@@ -15,7 +15,7 @@ use frontdesk_rpc::ApiError;
 use std::collections::HashMap;
 use std::sync::Arc;
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.signed_in.add(list_agents);
     handlers.signed_in.add(set_on_call);
     handlers.signed_in.add(list_queues);

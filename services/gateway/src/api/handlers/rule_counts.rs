@@ -1,9 +1,9 @@
 //! Counts goals, invitations and canned replies. It counts only names that exist, and never
 //! stores who called.
 
-use super::Handlers;
-use crate::api::ApiState;
+use super::table::GatewayHandlers;
 use crate::api::calls::{Call, PublicCall};
+use crate::api::state::ApiState;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::rules::counts::goals::GoalReport;
 use frontdesk_core::rules::counts::{CountedStep, RuleCount, RuleCountKey};
@@ -14,7 +14,7 @@ use frontdesk_rpc::ApiError;
 const MAX_GOAL_VALUE: f64 = 1e9;
 const MAX_GOAL_GROUPS: usize = 32;
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.public.add(count_invitation);
     handlers.public.add(count_goal);
     handlers.signed_in.add(count_canned_reply_use);

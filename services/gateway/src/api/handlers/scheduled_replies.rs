@@ -1,10 +1,10 @@
 //! Schedules, sends and cancels the replies that wait for an Undo or for a later time.
 
-use super::Handlers;
 use super::conversation_changes::{
     admit_change, check_repetition, message_id, parse_copies, submit_command, submit_with_files,
 };
 use super::conversations::state_with_customer_name;
+use super::table::GatewayHandlers;
 use crate::api::calls::Call;
 use crate::identity::queue_limit::load_readable_summary;
 use frontdesk_core::conversation::{Command, ReplyContent, SendTime};
@@ -17,7 +17,7 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use serde_json::json;
 
-pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
+pub(super) fn add_handlers(GatewayHandlers { signed_in, .. }: &mut GatewayHandlers) {
     signed_in.add(schedule_reply);
     signed_in.add(|call, request: v1::SendScheduledReplyRequest| {
         let command = Command::SendScheduledReply { seq: Seq::new(request.seq) };

@@ -1,6 +1,6 @@
 //! Passes the set-up link's form to the desk, and shows how far a site's setup is.
 
-use super::Handlers;
+use super::table::GatewayHandlers;
 use crate::api::calls::{Call, PublicCall};
 use crate::identity::auth::admit_password_check;
 use crate::identity::page_origins::is_origin_allowed;
@@ -16,7 +16,7 @@ use frontdesk_rpc::api::sessions::ConversationFilter;
 /// An origin that has not loaded the widget for this long is no longer listed.
 const SEEN_ORIGIN_LIFETIME: Millis = Millis::from_mins(7 * 24 * 60);
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.public.add(set_up_site);
     handlers.signed_in.add(get_setup_status);
 }

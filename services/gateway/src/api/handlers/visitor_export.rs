@@ -1,9 +1,9 @@
 //! Streams all stored data of a customer.
 
-use super::Handlers;
+use super::table::GatewayHandlers;
 use crate::admission::file_transfers::{DownloadPlace, attachment_to_proto, open_attachment};
-use crate::api::ApiState;
 use crate::api::calls::Call;
+use crate::api::state::ApiState;
 use crate::api::streams::{AnswerStream, stopping_error};
 use frontdesk_core::conversation::email_facts::{COLLEAGUE, ORIGINAL, SENT_BY};
 use frontdesk_core::conversation::{ConversationSummary, EventBody};
@@ -25,7 +25,7 @@ const MAX_QUEUED_PAGES: usize = 4;
 
 type ExportPageSender = mpsc::Sender<Result<ExportCustomerPage, ApiError>>;
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.add_stream(export_customer);
 }
 
@@ -158,8 +158,8 @@ async fn send_conversation_pages(
     let mut named_files = NamedFiles::default();
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
-        let call = shared.deps.sessions.scan_event_page(summary.id, Audience::Internal, after);
-        let page = call.await?;
+        let page =
+            shared.deps.sessions.scan_event_page(summary.id, Audience::Internal, after).await?;
         let mut exported = Vec::new();
         for event in page.events {
             named_files.add_files_of(&event);

@@ -5,8 +5,8 @@
 #[cfg(test)]
 mod tests;
 
+use super::state::IdentityState;
 use crate::admission::peer_address::PeerAddress;
-use crate::identity::IdentityState;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AuditId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;

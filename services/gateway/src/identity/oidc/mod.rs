@@ -8,14 +8,12 @@
 //!
 //! This is our own client, because a library would add 49 packages.
 
-mod account_proof;
 mod admission;
 pub(crate) mod fuzzing;
 mod id_token;
 mod provider;
 mod provider_http;
 mod rejection;
-pub(crate) mod routes;
 mod sealed_cookies;
 mod settings_checks;
 #[cfg(test)]
@@ -94,7 +92,7 @@ struct ProviderTokens {
 pub(crate) struct OidcClient {
     pub(crate) settings: OidcSettings,
     redirect_uri: String,
-    public_address: ProviderEndpoint,
+    pub(super) public_address: ProviderEndpoint,
     provider: OidcProvider,
     cookie_sealer: CookieSealer,
     used_ids: UsedIds,

@@ -26,7 +26,7 @@ pub(super) enum ProviderEndpointError {
 
 /// An address of the provider: https, or http on this machine.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct ProviderEndpoint {
+pub(crate) struct ProviderEndpoint {
     text: String,
     tls: bool,
     path: PathAndQuery,
@@ -63,7 +63,7 @@ impl ProviderEndpoint {
     }
 
     /// Scheme, host and port.
-    pub(super) fn origin(&self) -> String {
+    pub(crate) fn origin(&self) -> String {
         format!("{}://{}", if self.tls { "https" } else { "http" }, self.authority)
     }
 
@@ -73,7 +73,7 @@ impl ProviderEndpoint {
         format!("{}{separator}{}", self.text, encode_form(parameters))
     }
 
-    pub(super) fn is_tls(&self) -> bool {
+    pub(crate) fn is_tls(&self) -> bool {
         self.tls
     }
 }

@@ -1,8 +1,8 @@
 //! Keeps presence up to date about the agents who are connected here: repeats failed calls, sends
 //! changed profiles and removes closed connections. Notifies no other role.
 
-use crate::live::LiveState;
-use crate::live::delivery::registry::{AgentConnection, ReaderConnection};
+use crate::live::registry::{AgentConnection, ReaderConnection};
+use crate::live::state::LiveState;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView};
 use frontdesk_rpc::ApiError;
@@ -121,8 +121,7 @@ pub(crate) async fn register_agent(
 
     // A collaborator's connection only carries mentions. Being offline keeps offers and transfers
     // away, and releases the live chats of an earlier role.
-    let call = shared.deps.presence.set_agent_status(&view.site, agent, AgentStatus::Offline, "");
-    call.await
+    shared.deps.presence.set_agent_status(&view.site, agent, AgentStatus::Offline, "").await
 }
 
 /// Registers an open connection with presence again. After an error, `sync_profiles_to_presence`
@@ -183,7 +182,7 @@ mod tests {
     use super::*;
     use crate::admission::peer_address::PeerAddress;
     use crate::identity::session_basis::SessionBasis;
-    use crate::live::connection::ConnectedClient;
+    use crate::live::client::ConnectedClient;
     use crate::testing::{Fault, GatewayFixture, demo_site, new_reader};
     use frontdesk_core::limits::Resource;
     use frontdesk_core::principal::UserRole;

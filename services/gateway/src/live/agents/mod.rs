@@ -12,5 +12,3 @@
 
 pub(crate) mod agent_profiles;
 pub(crate) mod open_requests;
-pub(crate) mod pollers;
-pub(crate) mod team_cache;

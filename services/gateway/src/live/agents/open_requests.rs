@@ -2,7 +2,7 @@
 //! mentions, routing lists the conversations, their owners know the open requests, and the journal
 //! has the text. Nothing waits for the result.
 
-use crate::live::LiveState;
+use crate::live::state::LiveState;
 use frontdesk_core::conversation::{AttentionRequest, ConversationSummary, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
 use frontdesk_proto::convert::{build_invitation_push, build_mention_push, decode_event};
@@ -35,8 +35,7 @@ pub(crate) async fn load_invitation_and_mention_frames(
     site: &SiteId,
     agent: AgentId,
 ) -> Vec<Frame> {
-    let call = shared.deps.routing.list_invitations_and_mentions(site, agent);
-    let conversations = match call.await {
+    let conversations = match shared.deps.routing.list_invitations_and_mentions(site, agent).await {
         Ok(conversations) => conversations,
         Err(error) => {
             tracing::debug!(%agent, %error, "failed to list agent's open invitations and mentions");

@@ -4,13 +4,13 @@
 //! A batch draws once on each budget, however many requests it has. A client whose batch is
 //! rejected is not read for a while, so a flood costs the gateway little.
 
-use super::{ClientConnection, ConnectionOrigin, ConnectionStage};
+use super::origin::ConnectionOrigin;
+use super::state::{ClientConnection, ConnectionStage};
+use super::transport::ClientTransport;
 use crate::admission::limiter::LimitPermit;
-use crate::live::LiveState;
 use crate::live::frames::codec::MAX_BATCH_BYTES;
-use crate::live::transports::ClientTransport;
-use frontdesk_core::limits::{Counting, LimitExceeded, Resource};
-use frontdesk_proto::client_errors::CloseCode;
+use crate::live::state::LiveState;
+use frontdesk_core::limits::{LimitExceeded, Resource};
 use frontdesk_proto::v1::{ClientFrame, client_frame::Request};
 use frontdesk_rpc::ApiError;
 use std::time::Duration;
@@ -18,8 +18,7 @@ use tokio::time::Instant;
 
 /// How long a client is not read after a rejection.
 const READ_PAUSE: Duration = Duration::from_secs(1);
-/// The protocol tells clients to wait at least this long after the close codes 4100 and 4101.
-const MIN_RECONNECT_SECONDS: u128 = 5;
+
 /// About what the journal stores with each event besides its text: ids, author and time.
 const EVENT_OVERHEAD_BYTES: usize = 128;
 const MESSAGE_RESOURCES: [Resource; 2] = [Resource::MessageBurstBytes, Resource::MessageBytes];
@@ -39,18 +38,6 @@ pub(super) fn admit_connection(
         shared.limiter.spend(Resource::NewConnections, &requester, 1)?;
     }
     Ok(permit)
-}
-
-pub(super) fn rejection_close_code(rejection: &LimitExceeded) -> CloseCode {
-    match rejection.limit.resource.counting() {
-        Counting::Held => CloseCode::TooManyConnections,
-        Counting::Rate(_) => CloseCode::Overloaded,
-    }
-}
-
-pub(super) fn rejection_close_reason(rejection: &LimitExceeded) -> String {
-    let seconds = rejection.retry_after.as_millis().div_ceil(1_000).max(MIN_RECONNECT_SECONDS);
-    format!("{rejection}, try again in {seconds} s")
 }
 
 impl<C: ClientTransport> ClientConnection<C> {

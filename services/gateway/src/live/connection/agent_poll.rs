@@ -2,9 +2,12 @@
 //! it at once, and it must miss nothing that happened since the previous poll.
 
 use super::HttpMode;
-use super::client::ConnectedClient;
-use super::hello::{list_agent_conversations, push_to_client, send_open_invitations_and_mentions};
-use super::requests::RequestReply;
+use super::open_work::{
+    list_agent_conversations, push_to_client, send_open_invitations_and_mentions,
+};
+use super::origin::FramesRequest;
+use super::running_requests::RequestReply;
+use crate::live::client::ConnectedClient;
 use crate::live::frames::outbox::{FollowSignal, FrameDurability};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::OfferId;
@@ -19,15 +22,16 @@ use std::sync::Arc;
 pub(super) async fn open_if_poll(
     client: &Arc<ConnectedClient>,
     profile: &AgentProfile,
-    mode: Option<&HttpMode>,
+    request: Option<&FramesRequest>,
     startup_tasks: &mut Vec<BoxFuture<'static, RequestReply>>,
 ) -> Option<AgentView> {
-    let HttpMode::Poll { known_offers, .. } = mode? else { return None };
+    let FramesRequest { mode, pollers } = request?;
+    let HttpMode::Poll { known_offers, .. } = mode else { return None };
     startup_tasks.push(send_missed_work(client.clone(), known_offers.clone()));
     startup_tasks.push(send_open_invitations_and_mentions(client.clone()));
     let shared = &client.shared;
     let agent = client.principal().agent_id()?;
-    let stand_in = shared.pollers.find_or_register_stand_in(client, agent, profile).await;
+    let stand_in = pollers.find_or_register_stand_in(client, agent, profile).await;
     client.stand_in.get_or_init(|| stand_in);
     shared.registry.agent_connections.add_agent_poll(&client.reader, profile);
     shared.deps.presence.find_agent(&client.principal().site, agent).await.ok().flatten()

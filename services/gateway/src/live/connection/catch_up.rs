@@ -1,11 +1,12 @@
 //! Reads missed events from history for the followers of a connection. It reads one page at a time,
 //! and only while the outbox is nearly empty, so that memory stays bounded.
 
-use super::client::ConnectedClient;
-use super::requests::RequestReply;
+use super::running_requests::RequestReply;
+use crate::live::client::ConnectedClient;
+use crate::live::client::detaching::detach_or_report_visitor_left;
 use crate::live::delivery::following;
 use crate::live::delivery::history_budget::read_page_within_budget;
-use crate::live::delivery::registry::HistoryReadStep;
+use crate::live::registry::HistoryReadStep;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::{EventPage, EventPageQuery};
@@ -68,7 +69,7 @@ impl CatchUpQueue {
                     self.current_step = Some(pause_before_retry(id))
                 }
                 Some(HistoryReadStep::AccessEnded) => {
-                    following::detach_or_report_visitor_left(&client.shared, id)
+                    detach_or_report_visitor_left(&client.shared, id)
                 }
                 Some(HistoryReadStep::AheadOfJournal) => {
                     return Poll::Ready(CatchUpStepResult::AheadOfJournal(id));
@@ -104,7 +105,7 @@ impl CatchUpQueue {
                         self.current_step = Some(pause_before_retry(id))
                     }
                     Some(HistoryReadStep::AccessEnded) => {
-                        following::detach_or_report_visitor_left(&client.shared, id)
+                        detach_or_report_visitor_left(&client.shared, id)
                     }
                     Some(HistoryReadStep::UpToDate) | None => {}
                 }

@@ -1,19 +1,14 @@
 //! Polls the event sources of a connection, and decides when to write.
 
-use super::{ClientConnection, ConnectionEnd, ConnectionEvent, ConnectionStage};
-use crate::live::requests::request_conversation_id;
-use crate::live::transports::ClientTransport;
-use frontdesk_core::principal::UserRole;
-use frontdesk_proto::v1::client_frame::Request;
+use super::catch_up::CatchUpStepResult;
+use super::ending::ConnectionEnd;
+use super::running_requests::CompletedRequest;
+use super::state::{ClientConnection, ConnectionStage, OrderedRequestResult};
+use super::transport::{ClientInput, ClientTransport};
 use frontdesk_telemetry::slow_steps::MessageStep;
 use std::task::{Context, Poll};
 use tokio::time::Instant;
 
-/// Requests of one connection that run at the same time. No more are read until some are answered.
-const MAX_RUNNING_REQUESTS: usize = 64;
-/// The same limit for messages of the staff, whose answers are small. A bot carries hundreds of
-/// conversations on one connection, and their messages can then share commits.
-const MAX_RUNNING_REQUESTS_BEFORE_STAFF_MESSAGE: usize = 256;
 /// Events that are handled before the waiting output is written.
 const MAX_EVENTS_BEFORE_WRITE: u32 = 64;
 
@@ -117,39 +112,7 @@ impl<C: ClientTransport> ClientConnection<C> {
 
         match self.admit_unfinished_batch() {
             Ok(()) => Poll::Pending,
-            Err(rejection) => {
-                Poll::Ready(ConnectionEvent::Ended(ConnectionEnd::Rejected(Box::new(rejection))))
-            }
-        }
-    }
-
-    pub(super) fn must_next_request_wait(&self) -> bool {
-        self.ordered_request.is_some()
-            || self.running_requests.len() >= self.max_running_requests()
-            || self.must_wait_for_accept()
-            || !self.outbox.has_room()
-    }
-
-    /// An accept takes several commits, so requests about other conversations may overtake it.
-    fn must_wait_for_accept(&self) -> bool {
-        let next = self.backlog.front().and_then(|frame| frame.request.as_ref());
-        next.filter(|request| !matches!(request, Request::Pong(_))).is_some_and(|request| {
-            let id = request_conversation_id(request);
-            self.running_accepts.iter().any(|(_, accepted)| id.is_none_or(|id| id == accepted))
-        })
-    }
-
-    /// The limit that applies to the next request.
-    fn max_running_requests(&self) -> usize {
-        let is_staff = matches!(&self.stage, ConnectionStage::Open(open)
-            if open.client.principal().role != UserRole::Visitor);
-        let may_be_message = self
-            .backlog
-            .front()
-            .is_none_or(|frame| matches!(frame.request, Some(Request::Send(_))));
-        match is_staff && may_be_message {
-            true => MAX_RUNNING_REQUESTS_BEFORE_STAFF_MESSAGE,
-            false => MAX_RUNNING_REQUESTS,
+            Err(rejection) => Poll::Ready(ConnectionEvent::Ended(rejection.into())),
         }
     }
 
@@ -162,4 +125,17 @@ impl<C: ClientTransport> ClientConnection<C> {
             // A frame may have arrived since the last write. Its waker has been called.
             && self.outbox.depth() == 0
     }
+}
+
+/// An event for the connection's task to handle.
+pub(super) enum ConnectionEvent {
+    RequestCompleted(CompletedRequest),
+    OrderedRequestStarted(Box<OrderedRequestResult>),
+    CatchUpStepDone(CatchUpStepResult),
+    ClientInput(ClientInput),
+    /// A request waits in the backlog.
+    BacklogRequest,
+    OutboxSignals,
+    TimerElapsed,
+    Ended(ConnectionEnd),
 }

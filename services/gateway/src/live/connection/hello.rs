@@ -1,9 +1,10 @@
 //! Opens a connection: checks the token and resumes the client's conversations.
 
-use super::admission::rejection_close_code;
-use super::client::ConnectedClient;
-use super::requests::{RequestReply, token_expiry_instant};
-use super::{ConnectionOrigin, HttpMode, agent_poll};
+use super::ending::rejection_close_code;
+use super::open_work::{push_to_client, send_open_invitations_and_mentions, send_open_offers};
+use super::origin::ConnectionOrigin;
+use super::running_requests::RequestReply;
+use super::{HttpMode, agent_poll};
 use crate::admission::limiter::LimitPermit;
 use crate::identity::api_keys::is_api_key_revoked;
 use crate::identity::auth;
@@ -12,23 +13,24 @@ use crate::identity::page_origins::{CallingPage, check_page_origin};
 use crate::identity::session_basis::{ConnectionCredentials, SessionBasis};
 use crate::identity::token_lifetimes::TokenTimes;
 use crate::identity::tokens::{ClientTokenError, VerifiedToken};
-use crate::live::LiveState;
-use crate::live::agents::open_requests;
+use crate::live::client::ConnectedClient;
 use crate::live::delivery::following;
-use crate::live::delivery::registry::ReaderConnection;
-use crate::live::frames::codec::{self, build_push_frame};
+use crate::live::frames::codec;
 use crate::live::frames::outbox::{FrameDurability, Outbox};
 use crate::live::open_connections::revoked_sessions::close_when_link_ends;
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, MAX_TEXT_BYTES};
+use crate::live::registry::ReaderConnection;
+use crate::live::state::LiveState;
+use frontdesk_core::conversation::MAX_TEXT_BYTES;
 use frontdesk_core::ids::{ConnectionId, ConversationId};
 use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_desk_rpc::convert::consent::consent_text_to_proto;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::convert::{
-    agent_view_to_agent_state, build_offer_push, duration_to_proto, field_definition_to_proto,
+    agent_view_to_agent_state, duration_to_proto, field_definition_to_proto,
     named_priorities_to_proto, participant_to_proto, timestamp_to_proto,
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
@@ -68,7 +70,32 @@ pub(super) struct AuthenticatedConnection {
     pub(super) is_polling: bool,
 }
 
-pub(super) type HelloError = (CloseCode, ApiError);
+/// The code with which the connection ends, and the answer to its Hello.
+pub(super) struct HelloError(pub(super) CloseCode, pub(super) ApiError);
+
+/// A role does not answer, so the client must try again later. A rejection of the client must name
+/// its own code instead.
+impl From<ApiError> for HelloError {
+    fn from(error: ApiError) -> Self {
+        Self(CloseCode::Overloaded, error)
+    }
+}
+
+impl From<ClientTokenError> for HelloError {
+    fn from(error: ClientTokenError) -> Self {
+        let code = match error {
+            ClientTokenError::Expired => CloseCode::TokenExpired,
+            _ => CloseCode::TokenRejected,
+        };
+        Self(code, error.into())
+    }
+}
+
+impl From<LimitExceeded> for HelloError {
+    fn from(rejection: LimitExceeded) -> Self {
+        Self(rejection_close_code(&rejection), rejection.into())
+    }
+}
 
 /// Opens a connection, or returns the code with which it must end.
 pub(super) async fn open_connection(
@@ -82,11 +109,8 @@ pub(super) async fn open_connection(
     check_hello_limits(&hello)?;
     let peer = origin.peer;
     let page = &origin.page;
-    let http_mode = origin.http_mode.as_deref();
-    let verified = shared
-        .token_issuer
-        .verify(&hello.token, shared.now())
-        .map_err(token_error_to_hello_error)?;
+    let http_request = origin.http_request.as_deref();
+    let verified = shared.token_issuer.verify(&hello.token, shared.now())?;
     let VerifiedToken { mut principal, expires_at, signed_in_at, basis, generation, kid } =
         verified;
     check_connection_origin(&shared, &principal, page.as_ref()).await?;
@@ -94,11 +118,10 @@ pub(super) async fn open_connection(
         check_account_and_load_profile(&shared, &mut principal, generation, &basis).await?;
     check_api_key(&shared, &principal, &basis).await?;
     check_link_not_ended(&shared, &basis).await.map_err(|error| match error {
-        ApiError::Unauthenticated(_) => (CloseCode::TokenRejected, error),
-        _ => overloaded_hello_error(error),
+        ApiError::Unauthenticated(_) => HelloError(CloseCode::TokenRejected, error),
+        _ => error.into(),
     })?;
-    let person = admit_person(&shared, &peer.signed_in_requester(&principal), &hello, &origin)
-        .map_err(|rejection| (rejection_close_code(&rejection), rejection.into()))?;
+    let person = admit_person(&shared, &peer.signed_in_requester(&principal), &hello, &origin)?;
     let token_expires_at = token_expiry_instant(expires_at, shared.now());
     shared.connection_table.set_credentials(
         connection,
@@ -114,7 +137,7 @@ pub(super) async fn open_connection(
     let mut startup_tasks = Vec::new();
     let agent_view = match short_lived_profile {
         Some(profile) => {
-            agent_poll::open_if_poll(&client, &profile, http_mode, &mut startup_tasks).await
+            agent_poll::open_if_poll(&client, &profile, http_request, &mut startup_tasks).await
         }
         None => register_agent_with_presence(&client, &mut startup_tasks).await,
     };
@@ -147,7 +170,7 @@ pub(super) async fn open_connection(
         welcome,
         resume_errors,
         startup_tasks,
-        is_polling: http_mode.is_some_and(|mode| !matches!(mode, HttpMode::Plain)),
+        is_polling: origin.http_mode().is_some_and(|mode| !matches!(mode, HttpMode::Plain)),
     }))
 }
 
@@ -178,24 +201,11 @@ fn check_hello_limits(hello: &v1::Hello) -> Result<(), HelloError> {
     } else {
         return Ok(());
     };
-    Err((CloseCode::ProtocolError, ApiError::InvalidArgument(problem.into())))
-}
-
-fn token_error_to_hello_error(error: ClientTokenError) -> HelloError {
-    let code = match error {
-        ClientTokenError::Expired => CloseCode::TokenExpired,
-        _ => CloseCode::TokenRejected,
-    };
-    (code, ApiError::Unauthenticated(error.to_string()))
-}
-
-/// A role does not answer, so the client must try again later.
-fn overloaded_hello_error(error: ApiError) -> HelloError {
-    (CloseCode::Overloaded, error)
+    Err(HelloError(CloseCode::ProtocolError, ApiError::InvalidArgument(problem.into())))
 }
 
 fn unauthenticated_hello_error(reason: &str) -> HelloError {
-    (CloseCode::TokenRejected, ApiError::Unauthenticated(reason.into()))
+    HelloError(CloseCode::TokenRejected, ApiError::Unauthenticated(reason.into()))
 }
 
 /// A web page may connect only if the site allows its origin.
@@ -207,9 +217,10 @@ async fn check_connection_origin(
     if page.is_none() {
         return Ok(());
     }
-    let site = shared.deps.find_site(&principal.site).await.map_err(overloaded_hello_error)?;
+    let site = shared.deps.find_site(&principal.site).await?;
     let site = site.ok_or_else(|| unauthenticated_hello_error("the site does not exist"))?;
-    check_page_origin(shared, &site, page).map_err(|error| (CloseCode::TokenRejected, error))
+    check_page_origin(shared, &site, page)
+        .map_err(|error| HelloError(CloseCode::TokenRejected, error))
 }
 
 /// The fields that depend on the configuration of the site.
@@ -217,8 +228,7 @@ async fn load_site_fields_of_welcome(
     shared: &LiveState,
     principal: &Principal,
 ) -> Result<v1::Welcome, HelloError> {
-    let site = shared.deps.find_site(&principal.site);
-    let Some(site) = site.await.map_err(overloaded_hello_error)? else {
+    let Some(site) = shared.deps.find_site(&principal.site).await? else {
         return Err(unauthenticated_hello_error("the site does not exist"));
     };
 
@@ -243,10 +253,12 @@ async fn check_api_key(
     principal: &Principal,
     basis: &SessionBasis,
 ) -> Result<(), HelloError> {
-    if is_api_key_revoked(shared, &principal.site, basis).await.map_err(overloaded_hello_error)? {
+    if is_api_key_revoked(shared, &principal.site, basis).await? {
         return Err(unauthenticated_hello_error("the API key is revoked or expired"));
     }
-    basis.check_scope(ApiKeyScope::Read).map_err(|error| (CloseCode::TokenRejected, error))
+    basis
+        .check_scope(ApiKeyScope::Read)
+        .map_err(|error| HelloError(CloseCode::TokenRejected, error))
 }
 
 /// The account of an agent's token. It may have been disabled since the token was issued.
@@ -260,8 +272,7 @@ async fn check_account_and_load_profile(
     let account = shared
         .deps
         .find_account(&principal.site, agent)
-        .await
-        .map_err(overloaded_hello_error)?
+        .await?
         .filter(|account| auth::account_accepts_token(account, principal, generation, basis))
         .ok_or_else(|| {
             unauthenticated_hello_error("the account is disabled, signed out or has another role")
@@ -314,52 +325,6 @@ fn retry_presence_registration(client: Arc<ConnectedClient>) -> BoxFuture<'stati
     })
 }
 
-/// The open conversations that an agent has or is offered.
-pub(super) async fn list_agent_conversations(
-    client: &ConnectedClient,
-) -> Result<Vec<ConversationSummary>, ApiError> {
-    let Some(agent) = client.principal().agent_id() else { return Ok(Vec::new()) };
-    open_requests::list_open_conversations(&client.shared, &client.principal().site, agent).await
-}
-
-/// Sends an agent the offers that were open before the connection.
-fn send_open_offers(client: Arc<ConnectedClient>) -> BoxFuture<'static, RequestReply> {
-    Box::pin(async move {
-        let answer = list_agent_conversations(&client).await;
-        for summary in answer.iter().flatten() {
-            if let ConversationPhase::Offered(offer) = &summary.phase
-                && offer.agent.id == client.principal().id
-            {
-                let frame = Frame::Offer(build_offer_push(summary, offer));
-                push_to_client(&client, frame, FrameDurability::Durable);
-            }
-        }
-        RequestReply { id: 0, answer: answer.map(|_| None), conversation: None, is_traced: false }
-    })
-}
-
-/// Sends an agent the invitations and mentions from before the connection.
-pub(super) fn send_open_invitations_and_mentions(
-    client: Arc<ConnectedClient>,
-) -> BoxFuture<'static, RequestReply> {
-    Box::pin(async move {
-        if let Some(agent) = client.principal().agent_id() {
-            let shared = &client.shared;
-            let site = &client.principal().site;
-            let frames = open_requests::load_invitation_and_mention_frames(shared, site, agent);
-            for frame in frames.await {
-                push_to_client(&client, frame, FrameDurability::Reminder);
-            }
-        }
-        RequestReply { id: 0, answer: Ok(None), conversation: None, is_traced: false }
-    })
-}
-
-pub(super) fn push_to_client(client: &ConnectedClient, frame: Frame, durability: FrameDurability) {
-    let outbox = &client.reader.outbox;
-    outbox.push_frame(&codec::encode_frame(outbox.format(), &build_push_frame(frame)), durability);
-}
-
 /// Resumes the conversations that the client names.
 async fn resume_conversations(
     client: &Arc<ConnectedClient>,
@@ -393,4 +358,11 @@ async fn resume_conversation(
     client.basis.conversation_scope().check_conversation(id)?;
     let attached = following::watch_conversation(client, id, cursor.into()).await?;
     Ok(client.visible_conversation_state(&attached.summary).await)
+}
+
+/// Converts the expiry of a token to this process's clock.
+pub(crate) fn token_expiry_instant(expires_at: Timestamp, now: Timestamp) -> Instant {
+    // No connection lives for a year. The limit prevents an overflow of the addition.
+    let remaining = expires_at.since(now).to_duration();
+    Instant::now() + remaining.min(std::time::Duration::from_secs(365 * 24 * 3_600))
 }

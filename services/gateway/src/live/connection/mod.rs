@@ -8,117 +8,47 @@
 mod admission;
 mod agent_poll;
 mod catch_up;
-mod client;
+mod ending;
 mod event_sources;
 mod hello;
 mod http_mode;
 #[cfg(test)]
 mod limit_tests;
+mod open_work;
+pub(super) mod origin;
+pub(crate) mod pollers;
 mod replies;
 mod requests;
 mod running_requests;
 #[cfg(test)]
 mod staff_tests;
+mod state;
 #[cfg(test)]
 mod tests;
+pub(super) mod transport;
 
-pub(crate) use client::ConnectedClient;
-pub(crate) use http_mode::HttpMode;
-pub(crate) use requests::token_expiry_instant;
+pub(crate) use hello::token_expiry_instant;
+pub(crate) use origin::{ConnectionOrigin, HttpMode};
 
+use super::state::LiveState;
 use crate::admission::busy_time::limit_busy_time;
-use crate::admission::call_traces;
-use crate::admission::limiter::LimitPermit;
-use crate::admission::peer_address::PeerAddress;
-use crate::identity::page_origins::CallingPage;
-use crate::live::LiveState;
 use crate::live::frames::codec::{self, build_push_frame};
-use crate::live::frames::outbox::{FollowSignal, Outbox};
-use crate::live::metrics::TransportKind;
-use crate::live::transports::{ClientInput, ClientTransport};
-use axum::http::HeaderMap;
-use catch_up::{CatchUpQueue, CatchUpStepResult};
-use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::ids::ConnectionId;
-use frontdesk_core::limits::LimitExceeded;
+use crate::live::frames::outbox::FollowSignal;
+use catch_up::CatchUpStepResult;
+use ending::ConnectionEnd;
+use event_sources::ConnectionEvent;
 use frontdesk_proto::client_errors::CloseCode;
-use frontdesk_proto::v1::{self, ClientFrame, server_frame::Frame};
+use frontdesk_proto::v1;
+use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_rpc::ApiError;
-use futures::future::BoxFuture;
-use hello::AuthenticatedConnection;
-use requests::OrderedRequestResult;
-use running_requests::{CompletedRequest, RunningRequests};
-use std::collections::VecDeque;
+use hello::{AuthenticatedConnection, HelloError};
+use running_requests::CompletedRequest;
+use state::{ClientConnection, ConnectionStage, OrderedRequestResult};
 use std::future::poll_fn;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Poll, ready};
-use tokio::time::{Instant, Sleep};
-use uuid::Uuid;
-
-/// The origin of a new connection.
-#[derive(Clone)]
-pub(crate) struct ConnectionOrigin {
-    pub(crate) transport_kind: TransportKind,
-    pub(crate) peer: PeerAddress,
-    pub(crate) page: Option<CallingPage>,
-    /// The trace context that the client sent for its requests.
-    pub(crate) trace: Option<TraceContext>,
-    /// Set if the connection is one HTTP request.
-    pub(crate) http_mode: Option<Box<HttpMode>>,
-}
-
-impl ConnectionOrigin {
-    /// `headers` are those of the first request.
-    pub(crate) fn new(kind: TransportKind, peer: PeerAddress, headers: &HeaderMap) -> Self {
-        let page = CallingPage::from_headers(headers);
-        let trace = call_traces::client_trace_context(headers);
-        Self { transport_kind: kind, peer, page, trace, http_mode: None }
-    }
-
-    fn is_short_lived(&self) -> bool {
-        self.http_mode.as_deref().is_some_and(HttpMode::is_short_lived)
-    }
-
-    pub(crate) fn wire_format(&self) -> codec::WireFormat {
-        match self.transport_kind {
-            TransportKind::WebSocketJson | TransportKind::Http => codec::WireFormat::Json,
-            TransportKind::WebSocketProtobuf | TransportKind::Grpc => codec::WireFormat::Protobuf,
-        }
-    }
-}
-
-#[derive(Debug)]
-enum ConnectionEnd {
-    /// The client has disconnected.
-    Disconnected,
-    /// The client has closed its side and has received all answers.
-    AllAnswered,
-    /// The gateway ends the connection and sends the reason.
-    ClosedByGateway(CloseCode, &'static str),
-    /// The connection exceeds a limit.
-    Rejected(Box<LimitExceeded>),
-}
-
-/// An event for the connection's task to handle.
-enum ConnectionEvent {
-    RequestCompleted(CompletedRequest),
-    OrderedRequestStarted(Box<OrderedRequestResult>),
-    CatchUpStepDone(CatchUpStepResult),
-    ClientInput(ClientInput),
-    /// A request waits in the backlog.
-    BacklogRequest,
-    OutboxSignals,
-    TimerElapsed,
-    Ended(ConnectionEnd),
-}
-
-/// The progress of the connection.
-enum ConnectionStage {
-    AwaitingHello { deadline: Instant },
-    Opening,
-    Open(Box<AuthenticatedConnection>),
-}
+use tokio::time::Instant;
+use transport::{ClientInput, ClientTransport};
 
 /// Serves one connection until it ends. The future is small: its state is in one box, and nothing
 /// else lives as long as the connection.
@@ -130,9 +60,7 @@ pub(crate) fn serve_connection<C: ClientTransport>(
     let admitted = if shared.is_draining() {
         Err(ConnectionEnd::ClosedByGateway(CloseCode::Draining, "the gateway is stopping"))
     } else {
-        admission::admit_connection(&shared, &origin)
-            .map(Box::new)
-            .map_err(|rejection| ConnectionEnd::Rejected(Box::new(rejection)))
+        admission::admit_connection(&shared, &origin).map(Box::new).map_err(ConnectionEnd::from)
     };
 
     let mut connection = Box::new(ClientConnection::new(shared, transport, origin));
@@ -149,66 +77,7 @@ pub(crate) fn serve_connection<C: ClientTransport>(
     }
 }
 
-struct ClientConnection<C> {
-    shared: Arc<LiveState>,
-    transport: C,
-    origin: ConnectionOrigin,
-    id: ConnectionId,
-    outbox: Arc<Outbox>,
-    stage: ConnectionStage,
-    /// Requests that were read but not started: the rest of a batch.
-    backlog: VecDeque<ClientFrame>,
-    /// A request that must be started before all later ones.
-    ordered_request: Option<BoxFuture<'static, OrderedRequestResult>>,
-    running_requests: RunningRequests,
-    /// The request id and the conversation of each unanswered `AcceptOffer`.
-    running_accepts: Vec<(u32, String)>,
-    catch_up_queue: CatchUpQueue,
-    /// Set while the client is not read because it has exceeded a limit.
-    reading_resumes_at: Option<Instant>,
-    unfinished_batch_permit: Option<Box<LimitPermit>>,
-    deadline_timer: Pin<Box<Sleep>>,
-    last_received_at: Instant,
-    next_ping_at: Instant,
-    /// The number of bytes written at the last tick, if writing was blocked then.
-    bytes_written_when_blocked: Option<u64>,
-    write_blocked_since: Option<Instant>,
-    is_half_closed: bool,
-    events_since_write: u32,
-    /// Counts acknowledgements, to select those that are measured. It wraps around.
-    acknowledgement_count: u8,
-}
-
 impl<C: ClientTransport> ClientConnection<C> {
-    fn new(shared: Arc<LiveState>, transport: C, origin: ConnectionOrigin) -> Self {
-        let now = Instant::now();
-        let deadline = now + shared.settings.hello_timeout();
-        let outbox = Arc::new(Outbox::new(origin.wire_format()));
-        Self {
-            id: ConnectionId::from_uuid(Uuid::now_v7()),
-            outbox,
-            stage: ConnectionStage::AwaitingHello { deadline },
-            backlog: VecDeque::new(),
-            ordered_request: None,
-            running_requests: RunningRequests::default(),
-            running_accepts: Vec::new(),
-            catch_up_queue: CatchUpQueue::default(),
-            reading_resumes_at: None,
-            unfinished_batch_permit: None,
-            deadline_timer: Box::pin(tokio::time::sleep_until(deadline)),
-            last_received_at: now,
-            next_ping_at: shared.next_ping_time(now),
-            bytes_written_when_blocked: None,
-            write_blocked_since: None,
-            is_half_closed: false,
-            events_since_write: 0,
-            acknowledgement_count: 0,
-            shared,
-            transport,
-            origin,
-        }
-    }
-
     fn open_connections_gauge(&self) -> &frontdesk_telemetry::metric_catalog::Gauge {
         &self.shared.metrics.transport_metrics(self.origin.transport_kind).connections
     }
@@ -226,7 +95,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             }
         });
         let end = limit_busy_time(&shared, peer, handling).await;
-        end.unwrap_or_else(|rejection| ConnectionEnd::Rejected(Box::new(rejection)))
+        end.unwrap_or_else(ConnectionEnd::from)
     }
 
     /// Handles one event. `Some` ends the connection.
@@ -311,7 +180,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             }
             OrderedRequestResult::RefreshChecked(id, token) => self.answer_refresh(id, token),
             OrderedRequestResult::HelloAccepted(opened) => self.complete_hello(opened),
-            OrderedRequestResult::HelloRejected(id, (code, error)) => {
+            OrderedRequestResult::HelloRejected(id, HelloError(code, error)) => {
                 self.send_error(id, &error, None);
                 return Some(ConnectionEnd::ClosedByGateway(code, code.metric_label()));
             }
@@ -411,22 +280,5 @@ impl<C: ClientTransport> ClientConnection<C> {
             CloseCode::ClientTooSlow,
             "the client does not read",
         ))
-    }
-
-    fn reset_deadline_timer(&mut self) {
-        let silence_deadline = self.last_received_at + 2 * self.shared.settings.ping_interval();
-        let next_deadline = match &self.stage {
-            ConnectionStage::AwaitingHello { deadline } => *deadline,
-            ConnectionStage::Opening => self.next_ping_at.min(silence_deadline),
-            ConnectionStage::Open(open) => {
-                self.next_ping_at.min(silence_deadline).min(open.token_expires_at)
-            }
-        };
-        let next_deadline = [self.running_requests.next_overdue_check(), self.reading_resumes_at]
-            .into_iter()
-            .chain(self.origin.http_mode.as_deref().map(HttpMode::next_deadline))
-            .flatten()
-            .fold(next_deadline, Instant::min);
-        self.deadline_timer.as_mut().reset(next_deadline);
     }
 }

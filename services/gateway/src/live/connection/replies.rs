@@ -1,12 +1,12 @@
 //! Sends replies and errors to the client, and the reason why the connection ends.
 
-use super::admission::{rejection_close_code, rejection_close_reason};
-use super::requests::RequestReply;
-use super::{ClientConnection, ConnectionEnd};
+use super::ending::{ConnectionEnd, rejection_close_code, rejection_close_reason};
+use super::running_requests::RequestReply;
+use super::state::ClientConnection;
+use super::transport::ClientTransport;
 use crate::admission::busy_time::limit_busy_time;
 use crate::live::frames::codec::{self, build_push_frame};
 use crate::live::frames::outbox::FrameDurability;
-use crate::live::transports::ClientTransport;
 use frontdesk_core::limits::start_throttle::TimedRequest;
 use frontdesk_proto::client_errors::{self, CloseCode};
 use frontdesk_proto::convert::MessageAcknowledgement;
@@ -144,5 +144,10 @@ impl<C: ClientTransport> ClientConnection<C> {
         let closing = limit_busy_time(&shared, peer, Box::pin(closing));
         // The client no longer reads, so the connection is dropped.
         let _ = tokio::time::timeout(CLOSE_DEADLINE, closing).await;
+    }
+
+    pub(super) fn reject_request(&mut self, id: u32, error: &ApiError) {
+        self.trace_failed_request(error);
+        self.send_error(id, error, None);
     }
 }

@@ -1,15 +1,18 @@
 //! Starts requests and creates their replies.
 
-use super::hello::{self, AuthenticatedConnection, HelloError};
-use super::{ClientConnection, ConnectionEnd, ConnectionStage};
+use super::ending::ConnectionEnd;
+use super::hello;
+use super::hello::token_expiry_instant;
+use super::running_requests::RequestReply;
+use super::state::{ClientConnection, ConnectionStage, OrderedRequestResult};
+use super::transport::ClientTransport;
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::identity::session_basis::{ConnectionCredentials, SessionBasis};
 use crate::identity::token_lifetimes::{TokenTimes, renewed_token_lifetime};
 use crate::identity::tokens::TokenContent;
+use crate::live::requests::request_conversation_id;
 use crate::live::requests::{self, RequestExecution};
-use crate::live::transports::ClientTransport;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::time::Timestamp;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{self, ClientFrame, client_frame::Request, server_frame::Frame};
@@ -18,27 +21,6 @@ use frontdesk_telemetry::traces::{self, Span};
 use futures::future::BoxFuture;
 use std::collections::VecDeque;
 use tokio::time::Instant;
-
-pub(super) struct RequestReply {
-    pub(super) id: u32,
-    /// `Ok(None)` when the request gets no answer.
-    pub(super) answer: Result<Option<Frame>, ApiError>,
-    /// The conversation to name in an error.
-    pub(super) conversation: Option<String>,
-    /// Whether a failure is already recorded in a trace.
-    pub(super) is_traced: bool,
-}
-
-/// The result of a request that later ones wait for.
-pub(super) enum OrderedRequestResult {
-    Answered(Box<RequestReply>),
-    /// Started in order. The answer follows later.
-    AnswerPending(BoxFuture<'static, RequestReply>),
-    HelloAccepted(Box<AuthenticatedConnection>),
-    HelloRejected(u32, HelloError),
-    /// The id of a `RefreshToken`, and its token unless the site rejects the client.
-    RefreshChecked(u32, Result<String, ApiError>),
-}
 
 /// The conversation that the error of this request names. An error with the id 0 and a conversation
 /// means that the subscription has ended, so a rejected hint without an id names none.
@@ -153,11 +135,6 @@ impl<C: ClientTransport> ClientConnection<C> {
         span.set_attribute("transport", self.origin.transport_kind.as_str());
         span.set_attribute("connection", self.id.to_string());
         Some(span)
-    }
-
-    pub(super) fn reject_request(&mut self, id: u32, error: &ApiError) {
-        self.trace_failed_request(error);
-        self.send_error(id, error, None);
     }
 
     /// Sends a message. Nearly all requests are of this kind.
@@ -276,18 +253,11 @@ impl<C: ClientTransport> ClientConnection<C> {
                 return reject("the session cannot be extended, sign in again");
             };
             let grant = TokenContent { principal, basis: &basis, generation };
-            let issued = self
-                .shared
-                .token_issuer
-                .issue_in_session(grant, signed_in_at, now, lifetime)
-                .map_err(|e| ApiError::Internal(e.to_string()))?;
+            let issued =
+                self.shared.token_issuer.issue_in_session(grant, signed_in_at, now, lifetime)?;
             (issued.token, issued.expires_at, issued.kid, generation)
         } else {
-            let verified = self
-                .shared
-                .token_issuer
-                .verify(token, now)
-                .map_err(|e| ApiError::Unauthenticated(e.to_string()))?;
+            let verified = self.shared.token_issuer.verify(token, now)?;
             let new_principal = &verified.principal;
             if (&new_principal.site, new_principal.role, new_principal.id)
                 != (&principal.site, principal.role, principal.id)
@@ -318,11 +288,41 @@ impl<C: ClientTransport> ClientConnection<C> {
         let expires_at = Some(timestamp_to_proto(expires_at));
         Ok(Frame::TokenRefreshed(v1::TokenRefreshed { token, expires_at }))
     }
+
+    pub(super) fn must_next_request_wait(&self) -> bool {
+        self.ordered_request.is_some()
+            || self.running_requests.len() >= self.max_running_requests()
+            || self.must_wait_for_accept()
+            || !self.outbox.has_room()
+    }
+
+    /// An accept takes several commits, so requests about other conversations may overtake it.
+    fn must_wait_for_accept(&self) -> bool {
+        let next = self.backlog.front().and_then(|frame| frame.request.as_ref());
+        next.filter(|request| !matches!(request, Request::Pong(_))).is_some_and(|request| {
+            let id = request_conversation_id(request);
+            self.running_accepts.iter().any(|(_, accepted)| id.is_none_or(|id| id == accepted))
+        })
+    }
+
+    /// The limit that applies to the next request.
+    fn max_running_requests(&self) -> usize {
+        let is_staff = matches!(&self.stage, ConnectionStage::Open(open)
+            if open.client.principal().role != UserRole::Visitor);
+        let may_be_message = self
+            .backlog
+            .front()
+            .is_none_or(|frame| matches!(frame.request, Some(Request::Send(_))));
+        match is_staff && may_be_message {
+            true => MAX_RUNNING_REQUESTS_BEFORE_STAFF_MESSAGE,
+            false => MAX_RUNNING_REQUESTS,
+        }
+    }
 }
 
-/// Converts the expiry of a token to this process's clock.
-pub(crate) fn token_expiry_instant(expires_at: Timestamp, now: Timestamp) -> Instant {
-    // No connection lives for a year. The limit prevents an overflow of the addition.
-    let remaining = expires_at.since(now).to_duration();
-    Instant::now() + remaining.min(std::time::Duration::from_secs(365 * 24 * 3_600))
-}
+/// Requests of one connection that run at the same time. No more are read until some are answered.
+const MAX_RUNNING_REQUESTS: usize = 64;
+
+/// The same limit for messages of the staff, whose answers are small. A bot carries hundreds of
+/// conversations on one connection, and their messages can then share commits.
+const MAX_RUNNING_REQUESTS_BEFORE_STAFF_MESSAGE: usize = 256;

@@ -3,11 +3,10 @@
 //! Nearly all of them are messages. A message takes one allocation here and has no timer of its
 //! own: one check every few seconds finds the overdue ones.
 
-use super::requests::RequestReply;
-use crate::deps::COMMAND_DEADLINE;
 use crate::live::requests::PendingMessage;
 use frontdesk_core::conversation::CommandOutcome;
 use frontdesk_proto::convert::MessageAcknowledgement;
+use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::slow_steps::MessageStep;
 use futures::FutureExt as _;
@@ -17,6 +16,9 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::time::Instant;
+
+/// The time limit for the answer to a message. Owners have a shorter limit of their own.
+const MESSAGE_DEADLINE: Duration = Duration::from_secs(10);
 
 pub(super) enum CompletedRequest {
     Reply(Box<RequestReply>),
@@ -54,7 +56,7 @@ impl RunningRequests {
 
     /// Adds a message that waits for its answer. Returns whether `next_overdue_check` has changed.
     pub(super) fn add_message(&mut self, id: u32, message: PendingMessage, now: Instant) -> bool {
-        let deadline = now + COMMAND_DEADLINE;
+        let deadline = now + MESSAGE_DEADLINE;
         self.requests.push(RunningRequest::Message { id, deadline, message });
         let is_first = self.next_overdue_check.is_none();
         self.next_overdue_check.get_or_insert(deadline);
@@ -116,7 +118,7 @@ impl RunningRequest {
         match self {
             Self::Message { id, mut message, .. } => {
                 let subject = ("conversation", message.conversation);
-                MessageStep::Acknowledgement.report_if_slow(COMMAND_DEADLINE, subject);
+                MessageStep::Acknowledgement.report_if_slow(MESSAGE_DEADLINE, subject);
                 let error = ApiError::unavailable("sessions did not answer in time");
 
                 Some(error_reply(id, &mut message, error))
@@ -136,7 +138,7 @@ impl Future for RunningRequest {
             }
             Self::Message { id, deadline, message } => {
                 let outcome = std::task::ready!(message.outcome.poll_unpin(cx));
-                let received_at = *deadline - COMMAND_DEADLINE;
+                let received_at = *deadline - MESSAGE_DEADLINE;
                 Poll::Ready(finish_message_request(*id, received_at, message, outcome))
             }
         }
@@ -165,6 +167,16 @@ fn error_reply(id: u32, message: &mut PendingMessage, error: ApiError) -> Reques
     let is_traced = message.finish_message_spans(Err(&error));
     let conversation = Some(message.conversation.to_string());
     RequestReply { id, answer: Err(error), conversation, is_traced }
+}
+
+pub(super) struct RequestReply {
+    pub(super) id: u32,
+    /// `Ok(None)` when the request gets no answer.
+    pub(super) answer: Result<Option<Frame>, ApiError>,
+    /// The conversation to name in an error.
+    pub(super) conversation: Option<String>,
+    /// Whether a failure is already recorded in a trace.
+    pub(super) is_traced: bool,
 }
 
 #[cfg(test)]
@@ -197,7 +209,7 @@ mod tests {
         let (answer, second) = new_pending_message();
         assert!(!running_requests.add_message(2, second, Instant::now()));
 
-        tokio::time::advance(COMMAND_DEADLINE - Duration::from_secs(1)).await;
+        tokio::time::advance(MESSAGE_DEADLINE - Duration::from_secs(1)).await;
         assert_eq!(running_requests.next_overdue_check(), Some(Instant::now()));
         let timeout_replies = running_requests.time_out_overdue_requests(Instant::now());
         assert_eq!(timeout_replies.iter().map(|reply| reply.id).collect::<Vec<_>>(), [1]);
@@ -219,7 +231,7 @@ mod tests {
                 ..
             }
         ));
-        tokio::time::advance(COMMAND_DEADLINE).await;
+        tokio::time::advance(MESSAGE_DEADLINE).await;
         assert!(running_requests.time_out_overdue_requests(Instant::now()).is_empty());
         assert_eq!(running_requests.next_overdue_check(), None);
     }

@@ -1,13 +1,14 @@
 //! Streams the events of a conversation to a supervisor: first its history, then new events.
 
 use crate::identity::session_basis::ConnectionCredentials;
-use crate::live::LiveState;
+use crate::live::client::detaching::detach_or_report_visitor_left;
 use crate::live::delivery::following;
-use crate::live::delivery::reader_cursor::ReaderCursor;
-use crate::live::delivery::registry::{HistoryReadStep, ReaderConnection};
 use crate::live::frames::codec::WireFormat;
 use crate::live::frames::outbox::Outbox;
 use crate::live::metrics::TransportKind;
+use crate::live::registry::reader_cursor::ReaderCursor;
+use crate::live::registry::{HistoryReadStep, ReaderConnection};
+use crate::live::state::LiveState;
 use frontdesk_core::ids::{ConnectionId, ConversationId};
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::client_errors::CloseCode;
@@ -168,7 +169,7 @@ impl Drop for ConversationFollower {
     fn drop(&mut self) {
         self.shared.connection_table.remove_connection(self.reader.connection_id);
         for id in self.shared.registry.remove_reader(&self.reader) {
-            following::detach_or_report_visitor_left(&self.shared, id);
+            detach_or_report_visitor_left(&self.shared, id);
         }
     }
 }

@@ -1,11 +1,12 @@
 //! Forwards deliveries from the bus and from presence to the connections. Each source has one task,
 //! which never waits for a connection.
 
-use crate::live::LiveState;
 use crate::live::agents::agent_profiles::{MAX_CONCURRENT_UPDATES, register_agent_again};
+use crate::live::client::detaching::detach_or_report_visitor_left;
 use crate::live::delivery::following;
-use crate::live::delivery::registry::{AgentConnection, DeliveryResult, LiveEvent};
 use crate::live::frames::codec;
+use crate::live::registry::{AgentConnection, FanOutResult, LiveEvent};
+use crate::live::state::LiveState;
 use bytes::Bytes;
 use frontdesk_bus::{Subscription, SubscriptionItem};
 use frontdesk_core::cluster::shard::ShardId;
@@ -105,14 +106,14 @@ fn deliver_to_connections(shared: &Arc<LiveState>, delivery: Delivery) {
         Some(Kind::HeadBeacon(beacon)) => detect_gaps_from_head_beacon(shared, &beacon),
         Some(Kind::JournalLoss(loss)) => handle_journal_loss(shared, &loss),
         // A newer node sent a kind that this version does not know. It is ignored.
-        None => Some(DeliveryResult::default()),
+        None => Some(FanOutResult::default()),
     };
     match result {
-        Some(DeliveryResult { queued_count, dropped_count, is_undecodable: false, .. }) => {
+        Some(FanOutResult { queued_count, dropped_count, is_undecodable: false, .. }) => {
             shared.metrics.delivered_frames.increment(queued_count);
             shared.metrics.dropped_hints.increment(dropped_count);
         }
-        Some(DeliveryResult { is_undecodable: true, .. }) | None => {
+        Some(FanOutResult { is_undecodable: true, .. }) | None => {
             shared.metrics.undecodable_deliveries.increment(1);
             tracing::error!(
                 event = "bus.delivery_unreadable",
@@ -122,7 +123,7 @@ fn deliver_to_connections(shared: &Arc<LiveState>, delivery: Delivery) {
     }
 }
 
-fn deliver_event(shared: &Arc<LiveState>, event: &EventDelivery) -> Option<DeliveryResult> {
+fn deliver_event(shared: &Arc<LiveState>, event: &EventDelivery) -> Option<FanOutResult> {
     let conversation = ConversationId::from_uuid(parse_uuid(&event.conversation_id)?);
     let delivered = shared.registry.deliver_event(&LiveEvent {
         conversation,
@@ -138,7 +139,7 @@ fn deliver_event(shared: &Arc<LiveState>, event: &EventDelivery) -> Option<Deliv
 
     // After a sign-in, the anonymous visitor follows no more, and the customer may never connect.
     if delivered.lost_last_follower || !event.customer_visitor_id.is_empty() {
-        following::detach_or_report_visitor_left(shared, conversation);
+        detach_or_report_visitor_left(shared, conversation);
     }
     if delivered.queued_count > 0 && is_latency_sampled(event) {
         record_delivery_time(shared, &event.encoded_event);
@@ -175,7 +176,7 @@ fn decode_read_access_change(event: &EventDelivery) -> Option<ReadAccessChange> 
     Some(ReadAccessChange::Assigned { agent: assigned, remaining_readers: readers })
 }
 
-fn deliver_hint(shared: &LiveState, hint: &HintDelivery) -> Option<DeliveryResult> {
+fn deliver_hint(shared: &LiveState, hint: &HintDelivery) -> Option<FanOutResult> {
     let conversation = ConversationId::from_uuid(parse_uuid(&hint.conversation_id)?);
     Some(shared.registry.deliver_hint(
         conversation,
@@ -186,7 +187,7 @@ fn deliver_hint(shared: &LiveState, hint: &HintDelivery) -> Option<DeliveryResul
 }
 
 /// Followers who have not seen the latest event have missed something.
-fn detect_gaps_from_head_beacon(shared: &LiveState, beacon: &HeadBeacon) -> Option<DeliveryResult> {
+fn detect_gaps_from_head_beacon(shared: &LiveState, beacon: &HeadBeacon) -> Option<FanOutResult> {
     let conversation = ConversationId::from_uuid(parse_uuid(&beacon.conversation_id)?);
     let head = Seq::new(beacon.head_seq);
     let public_head = Seq::new(beacon.public_head_seq);
@@ -196,16 +197,16 @@ fn detect_gaps_from_head_beacon(shared: &LiveState, beacon: &HeadBeacon) -> Opti
         let delay = time_since(shared, beacon.last_event_at_ms);
         MessageStep::LostDelivery.report_if_slow(delay, ("conversation", conversation));
     }
-    Some(DeliveryResult::default())
+    Some(FanOutResult::default())
 }
 
-fn handle_journal_loss(shared: &LiveState, loss: &JournalLoss) -> Option<DeliveryResult> {
+fn handle_journal_loss(shared: &LiveState, loss: &JournalLoss) -> Option<FanOutResult> {
     let conversation = ConversationId::from_uuid(parse_uuid(&loss.conversation_id)?);
     shared.registry.handle_journal_loss(conversation, Seq::new(loss.head_seq));
-    Some(DeliveryResult::default())
+    Some(FanOutResult::default())
 }
 
-fn deliver_agent_notice(shared: &LiveState, notice: &AgentNotice) -> Option<DeliveryResult> {
+fn deliver_agent_notice(shared: &LiveState, notice: &AgentNotice) -> Option<FanOutResult> {
     let site: SiteId = notice.site.parse().ok()?;
     let agent = AgentId::from_uuid(parse_uuid(&notice.agent_id)?);
     let assigned = parse_uuid(&notice.assigned_conversation_id).map(ConversationId::from_uuid);

@@ -1,13 +1,14 @@
 //! Follows conversations: keeps this gateway attached at their owners while any connection here
 //! follows them.
 
-use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::deps::with_deadline;
 use crate::identity::queue_limit::{check_queue_limit, load_readable_summary};
-use crate::live::LiveState;
-use crate::live::connection::ConnectedClient;
-use crate::live::delivery::reader_cursor::ReaderCursor;
-use crate::live::delivery::registry::ReaderConnection;
-use crate::live::requests::audit::record_access_once_unless_own;
+use crate::live::client::ConnectedClient;
+use crate::live::client::audit::record_access_once_unless_own;
+use crate::live::client::detaching::{acquire_attach_lock, detach_or_report_visitor_left};
+use crate::live::registry::ReaderConnection;
+use crate::live::registry::reader_cursor::ReaderCursor;
+use crate::live::state::LiveState;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_rpc::ApiError;
@@ -16,12 +17,14 @@ use frontdesk_telemetry::{LogLimit, metric_catalog};
 use futures::stream::{StreamExt as _, iter};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use tokio::sync::Semaphore;
+use std::time::Duration;
 
 /// Conversations that are attached again at the same time.
 const MAX_PARALLEL_ATTACHES: usize = 256;
 /// Subscriptions that one request checks for one that may end. Each costs a call.
 const MAX_CHECKED_SUBSCRIPTIONS: usize = 32;
+/// Limits all the calls that make room for a subscription, and again all those that begin it.
+const FOLLOW_DEADLINE: Duration = Duration::from_secs(5);
 
 /// Makes the reader follow a conversation after `cursor`. The owner checks whether it may. A reader
 /// that follows already continues from `cursor`; if the owner rejects, nothing changes.
@@ -54,14 +57,12 @@ async fn attach_and_follow(
     let cursor = reader_cursor.seq;
     let was_following = shared.registry.is_following(id, reader);
     if !was_following {
-        with_deadline(CALL_DEADLINE, "sessions", make_room_for_subscription(shared, reader))
+        with_deadline(FOLLOW_DEADLINE, "sessions", make_room_for_subscription(shared, reader))
             .await?;
     }
 
     // Join before attaching, so that events published during the owner's answer are noticed.
-    let attach_lock = shared.registry.add_follower(id, reader, cursor).map_err(|_| {
-        ApiError::InvalidState("this connection follows too many conversations".into())
-    })?;
+    let attach_lock = shared.registry.add_follower(id, reader, cursor)?;
     let request = GatewayAttachRequest {
         conversation: id,
         principal: reader.principal.clone(),
@@ -76,13 +77,16 @@ async fn attach_and_follow(
             check_queue_limit(&shared.deps, &reader.principal, &attached.summary).await?;
             record_access_once_unless_own(client, AuditAction::WATCH, &attached.summary).await?;
         }
-        if reader_cursor.names_lost_event(shared, &reader.principal, &attached.summary).await? {
+        if reader_cursor
+            .names_lost_event(&shared.deps, &reader.principal, &attached.summary)
+            .await?
+        {
             return Err(end_subscription_ahead_of_journal(shared, reader, id));
         }
         Ok(attached)
     };
 
-    match with_deadline(CALL_DEADLINE, "sessions", attaching).await {
+    match with_deadline(FOLLOW_DEADLINE, "sessions", attaching).await {
         Ok(attached) => {
             shared.registry.start_delivery_after_attach(id, reader, cursor, attached.visible_head);
             Ok(attached)
@@ -149,41 +153,6 @@ pub(crate) fn end_subscription_ahead_of_journal(
     ApiError::InvalidArgument("the server has lost events; read the conversation again".into())
 }
 
-/// Detaches this gateway from a conversation, or reports that its visitor has left. Does nothing
-/// when somebody follows again. The task ends with the owner's answer or at its time limit.
-pub(crate) fn detach_or_report_visitor_left(shared: &Arc<LiveState>, id: ConversationId) {
-    let Some(attach_lock) = shared.registry.attach_lock_if_visitor_absent(id) else {
-        return;
-    };
-
-    let state = shared.clone();
-    shared.tasks.spawn("gateway.detach", async move {
-        let detaching = async {
-            let _permit = acquire_attach_lock(&attach_lock).await?;
-            let sessions = &state.deps.sessions;
-            let gateway = &state.deps.node_id;
-            if state.registry.attach_lock_if_unfollowed(id).is_some() {
-                sessions.detach_gateway(gateway, id).await;
-                state.registry.remove_unfollowed_conversation(id);
-            } else if state.registry.attach_lock_if_visitor_absent(id).is_some() {
-                sessions.notify_visitor_left(gateway, id).await;
-            }
-            Ok(())
-        };
-
-        // If the owner does not answer, it keeps publishing to this gateway, which drops the
-        // deliveries. That is harmless.
-        if let Err(error) = with_deadline(CALL_DEADLINE, "sessions", detaching).await {
-            tracing::debug!(
-                conversation = %id,
-                %error,
-                "failed to detach from conversation, ignoring its further events"
-            );
-            state.registry.remove_unfollowed_conversation(id);
-        }
-    });
-}
-
 /// Attaches to the new owners of these conversations. The followers then receive events that they
 /// may have missed. Returns the conversations whose owners have failed.
 pub(crate) async fn reattach_conversations(
@@ -229,16 +198,10 @@ async fn reattach_conversation(
     Ok(())
 }
 
-async fn acquire_attach_lock(
-    attach_lock: &Semaphore,
-) -> Result<tokio::sync::SemaphorePermit<'_>, ApiError> {
-    attach_lock.acquire().await.map_err(|_| ApiError::Internal("the attach lock is closed".into()))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::live::delivery::registry::MAX_FOLLOWED_CONVERSATIONS;
+    use crate::live::registry::MAX_FOLLOWED_CONVERSATIONS;
     use crate::testing::{Fault, GatewayFixture, new_reader};
     use frontdesk_core::conversation::Command;
     use frontdesk_core::principal::{Origin, UserRole};

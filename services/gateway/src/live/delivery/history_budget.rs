@@ -1,7 +1,7 @@
 //! Reads stored events for a client at the pace of its budget. A request of a few bytes asks for a
 //! whole chat, so without this a client could fill the gateway's memory and keep its CPU busy.
 
-use crate::live::LiveState;
+use crate::live::state::LiveState;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::{EventPage, EventPageQuery};

@@ -1,9 +1,9 @@
 //! Finds the events and notices that the bus has lost. Overload is a common cause of a loss, so
 //! the recovery makes only a few calls at a time, and never holds back live events.
 
-use crate::live::LiveState;
 use crate::live::agents::open_requests;
 use crate::live::frames::codec;
+use crate::live::state::LiveState;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_proto::convert::build_offer_push;
@@ -13,26 +13,10 @@ use prost::Message as _;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Notify;
 use tokio::time::sleep;
 
 const MAX_PARALLEL_HEAD_CHECKS: usize = 64;
 const HEAD_CHECK_RETRY_PAUSE: Duration = Duration::from_millis(500);
-
-/// All losses during a round cause one further round. Each task begins with a round, because a
-/// restart may have interrupted one.
-#[derive(Default)]
-pub(crate) struct LossRecovery {
-    head_check_due: Notify,
-    resend_due: Notify,
-}
-
-impl LossRecovery {
-    pub(crate) fn request_rounds(&self) {
-        self.head_check_due.notify_one();
-        self.resend_due.notify_one();
-    }
-}
 
 /// Compares the readers' cursors with the owners' heads, so that only readers who have missed an
 /// event read the journal. A live event after a missed one reveals the gap by itself.
@@ -129,8 +113,8 @@ fn resend_offer_or_assignment(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::deps::CALL_DEADLINE;
-    use crate::live::delivery::registry::{HistoryReadStep, ReaderConnection};
+
+    use crate::live::registry::{HistoryReadStep, ReaderConnection};
     use crate::testing::{Fault, GatewayFixture, new_reader};
     use frontdesk_core::conversation::Command;
     use frontdesk_core::principal::{Origin, UserRole};
@@ -179,9 +163,10 @@ mod tests {
         }
         fixture.calls.inject("read_conversation_summary", Fault::Hang);
 
+        // All three rounds are requested before the first calls reach their deadline.
         for _ in 0..3 {
             fixture.gateway.shared.live.loss_recovery.request_rounds();
-            sleep(CALL_DEADLINE / 4).await;
+            sleep(Duration::from_secs(1)).await;
         }
 
         assert_eq!(fixture.calls.count("read_conversation_summary"), MAX_PARALLEL_HEAD_CHECKS);

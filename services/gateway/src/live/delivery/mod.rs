@@ -25,5 +25,3 @@ pub(crate) mod dispatch;
 pub(crate) mod following;
 pub(crate) mod history_budget;
 pub(crate) mod loss_recovery;
-pub(crate) mod reader_cursor;
-pub(crate) mod registry;

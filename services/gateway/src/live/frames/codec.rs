@@ -8,6 +8,8 @@ use crate::admission::client_json::parse_client_json;
 use bytes::Bytes;
 use frontdesk_proto::convert::{MessageAcknowledgement, encode_acknowledgement_into};
 use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::EventPageEntry;
 use prost::Message as _;
 use prost::encoding::{encode_varint, encoded_len_varint};
 use std::ops::Range;
@@ -53,6 +55,24 @@ pub(crate) enum BatchDecodeError {
     InvalidProtobuf(String),
 }
 
+impl From<prost::DecodeError> for BatchDecodeError {
+    fn from(error: prost::DecodeError) -> Self {
+        Self::InvalidProtobuf(error.to_string())
+    }
+}
+
+impl From<std::str::Utf8Error> for BatchDecodeError {
+    fn from(_: std::str::Utf8Error) -> Self {
+        Self::InvalidUtf8
+    }
+}
+
+impl From<serde_json::Error> for BatchDecodeError {
+    fn from(error: serde_json::Error) -> Self {
+        Self::InvalidJson(error.to_string())
+    }
+}
+
 pub(crate) fn decode_client_batch(
     format: WireFormat,
     bytes: &[u8],
@@ -65,11 +85,10 @@ pub(crate) fn decode_client_batch(
     }
 
     let batch = match format {
-        WireFormat::Protobuf => v1::ClientBatch::decode(bytes)
-            .map_err(|e| BatchDecodeError::InvalidProtobuf(e.to_string()))?,
+        WireFormat::Protobuf => v1::ClientBatch::decode(bytes)?,
         WireFormat::Json => {
-            let text = std::str::from_utf8(bytes).map_err(|_| BatchDecodeError::InvalidUtf8)?;
-            parse_client_json(text).map_err(|e| BatchDecodeError::InvalidJson(e.to_string()))?
+            let text = std::str::from_utf8(bytes)?;
+            parse_client_json(text)?
         }
     };
 
@@ -298,3 +317,11 @@ pub(crate) fn write_batch_end(format: WireFormat, out: &mut Vec<u8>) {
 #[cfg(test)]
 #[path = "codec_tests.rs"]
 mod tests;
+
+/// Converts an event of a page for clients.
+pub(crate) fn history_event_to_push(event: &EventPageEntry) -> Result<v1::EventPush, ApiError> {
+    let decoded = v1::Event::decode(&*event.encoded_event)
+        .map_err(|e| ApiError::Internal(format!("cannot decode event {}: {e}", event.seq)))?;
+    let previous_seq = event.previous_seq.get();
+    Ok(v1::EventPush { event: Some(decoded), previous_seq, ..Default::default() })
+}

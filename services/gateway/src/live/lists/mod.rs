@@ -34,61 +34,19 @@ mod site_reader;
 mod tests;
 mod watcher;
 
-use crate::live::LiveState;
-use crate::live::delivery::registry::ReaderConnection;
-use frontdesk_core::ids::{ConnectionId, ConversationId, SiteId};
+use super::registry::ReaderConnection;
+use super::state::LiveState;
+use super::watchers::inbox_watches::InboxWatch;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::with_clone;
-use parking_lot::Mutex;
 use site_reader::SiteListReader;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::sync::Notify;
-use tokio::time::Instant;
 
 const MAX_WATCHED_LISTS: usize = 8;
 const MAX_WATCHED_ROWS: u32 = 500;
-const MAX_TOUCHED_ROWS: usize = 1_000;
-/// The owner of a conversation stores read marks once a second.
-const TOUCH_DELAY: Duration = Duration::from_millis(1_500);
-/// A poll over HTTP ends with its last reply, so the reply waits this long for the snapshots.
-const MAX_SNAPSHOT_WAIT: Duration = Duration::from_secs(3);
-
-/// Whether the request asks for more than `InboxPush`.
-pub(crate) fn asks_for_lists(request: &v1::WatchInbox) -> bool {
-    request.enabled && (request.views || request.alerts || !request.lists.is_empty())
-}
-
-/// The latest `WatchInbox` of a connection.
-pub(crate) struct InboxWatch {
-    reader: Arc<ReaderConnection>,
-    request: v1::WatchInbox,
-    served: Notify,
-}
-
-impl InboxWatch {
-    pub(crate) async fn wait_for_snapshots(&self) {
-        let _ = tokio::time::timeout(MAX_SNAPSHOT_WAIT, self.served.notified()).await;
-    }
-}
-
-/// The watches of all sites. They outlive a panic of a site's task.
-#[derive(Default)]
-pub(crate) struct InboxWatches(Mutex<BTreeMap<SiteId, SiteWatches>>);
-
-#[derive(Default)]
-struct SiteWatches {
-    current: BTreeMap<ConnectionId, Arc<InboxWatch>>,
-    /// The site's task has not seen the current watch of these connections.
-    changed: BTreeSet<ConnectionId>,
-    /// These have stopped watching since then, so a later watch begins with snapshots.
-    ended: BTreeSet<ConnectionId>,
-    /// With the time at which each is read again.
-    touched_rows: BTreeMap<ConversationId, Instant>,
-    has_new_watch: Arc<Notify>,
-}
 
 pub(crate) fn start_watching_inbox(
     live: &Arc<LiveState>,
@@ -120,57 +78,4 @@ fn check_watched_lists(lists: &[v1::WatchedList]) -> Result<(), ApiError> {
         return Err(ApiError::invalid_field("size", format!("is at most {MAX_WATCHED_ROWS}")));
     }
     Ok(())
-}
-
-impl InboxWatches {
-    /// Returns a value if the site has no task yet. The caller must then start it.
-    fn replace_watch(&self, watch: &Arc<InboxWatch>) -> Option<Arc<Notify>> {
-        let ReaderConnection { connection_id, principal, .. } = &*watch.reader;
-        let mut sites = self.0.lock();
-        let is_first = !sites.contains_key(&principal.site);
-        let watches = sites.entry(principal.site.clone()).or_default();
-
-        if let Some(replaced) = watches.current.insert(*connection_id, watch.clone()) {
-            replaced.served.notify_one();
-        }
-        // A watch that the task never sees may have turned off a part, which then needs a snapshot.
-        if !watches.changed.insert(*connection_id) {
-            watches.ended.insert(*connection_id);
-        }
-        watches.has_new_watch.notify_one();
-        is_first.then(|| watches.has_new_watch.clone())
-    }
-
-    pub(crate) fn remove_watcher(&self, reader: &ReaderConnection) {
-        self.with_site(&reader.principal.site, |watches| {
-            if let Some(removed) = watches.current.remove(&reader.connection_id) {
-                removed.served.notify_one();
-                watches.ended.insert(reader.connection_id);
-            }
-        });
-    }
-
-    /// The reader may have changed something that a row shows without an event, such as a read mark.
-    pub(crate) fn touch_row(&self, reader: &ReaderConnection, id: ConversationId) {
-        self.with_site(&reader.principal.site, |watches| {
-            let is_watcher = watches.current.contains_key(&reader.connection_id);
-            if is_watcher && watches.touched_rows.len() < MAX_TOUCHED_ROWS {
-                watches.touched_rows.insert(id, Instant::now() + TOUCH_DELAY);
-            }
-        });
-    }
-
-    fn with_site<T: Default>(&self, site: &SiteId, work: impl FnOnce(&mut SiteWatches) -> T) -> T {
-        self.0.lock().get_mut(site).map(work).unwrap_or_default()
-    }
-
-    /// After true, the site's task must end.
-    fn forget_if_unwatched(&self, site: &SiteId) -> bool {
-        let mut sites = self.0.lock();
-        let is_unwatched = sites.get(site).is_none_or(|watches| watches.current.is_empty());
-        if is_unwatched {
-            sites.remove(site);
-        }
-        is_unwatched
-    }
 }

@@ -4,7 +4,7 @@
 use super::encoded_rows::load_rows;
 use super::pushed_list::RoundPace;
 use super::watcher::InboxWatcher;
-use crate::live::LiveState;
+use crate::live::state::LiveState;
 use frontdesk_desk_core::inbox::ListIndex;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;

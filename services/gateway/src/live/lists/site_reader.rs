@@ -4,7 +4,7 @@ use super::pushed_list::RoundPace;
 use super::round::PushRound;
 use super::watcher::InboxWatcher;
 use crate::deps::with_deadline;
-use crate::live::LiveState;
+use crate::live::state::LiveState;
 use frontdesk_core::ids::{ConnectionId, ConversationId, SiteId};
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_desk_core::inbox::ListIndex;

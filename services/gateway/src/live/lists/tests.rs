@@ -1,11 +1,11 @@
 //! Tests the list of a client that does not read for a while.
 
-use super::InboxWatch;
 use super::encoded_rows::{LoadedRow, LoadedRows};
 use super::pushed_list::RoundPace;
 use super::watcher::InboxWatcher;
 use crate::live::delivery::conversation_follower::take_pushed_frames;
-use crate::live::delivery::registry::ReaderConnection;
+use crate::live::registry::ReaderConnection;
+use crate::live::watchers::inbox_watches::InboxWatch;
 use crate::testing::new_reader;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::UserRole;

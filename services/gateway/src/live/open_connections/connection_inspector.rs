@@ -1,11 +1,11 @@
 //! Statistics of the gateway's connections, for operators. They contain numbers, ids and network
 //! addresses, never names or messages.
 
-use crate::live::LiveState;
-use crate::live::open_connections::connection_table::ConnectionStatus;
+use crate::live::connection_table::ConnectionStatus;
+use crate::live::registry::ConversationReader;
+use crate::live::state::LiveState;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::BusyRequester;
-use frontdesk_core::principal::UserRole;
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -41,20 +41,6 @@ pub struct SlowReader {
     /// Whether the connection receives no new events for now.
     pub paused: bool,
     pub age_seconds: u64,
-}
-
-/// A connection that follows a conversation.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct ConversationReader {
-    pub connection: String,
-    pub role: UserRole,
-    pub person: String,
-    /// The last event that the gateway has queued for this reader.
-    pub cursor: u32,
-    /// `live`, or `catching_up` while the gateway reads missed events from the journal.
-    pub state: &'static str,
-    /// For all conversations of this connection.
-    pub waiting_bytes: usize,
 }
 
 /// Reads statistics of a running gateway's connections.

@@ -2,9 +2,9 @@
 //! it closes anything. Remaining clients are disconnected at the deadline, with a code that lets
 //! them resume.
 
-use crate::live::LiveState;
 use crate::live::frames::codec;
 use crate::live::frames::outbox::{FrameDurability, Outbox};
+use crate::live::state::LiveState;
 use crate::settings::GatewaySettings;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::convert::duration_to_proto;

@@ -1,6 +1,5 @@
-//! Lists all open connections, and ends those that must not go on.
+//! Shows the open connections to operators, and ends those that must not go on.
 
 pub(crate) mod connection_inspector;
-pub(crate) mod connection_table;
 pub(crate) mod drain;
 pub(crate) mod revoked_sessions;

@@ -2,8 +2,8 @@
 
 use crate::identity::conversation_links::check_link_not_ended;
 use crate::identity::session_basis::SessionBasis;
-use crate::live::LiveState;
 use crate::live::frames::outbox::Outbox;
+use crate::live::state::LiveState;
 use frontdesk_core::ids::SiteId;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_rpc::ApiError;

@@ -1,9 +1,11 @@
 //! Requests that only agents and supervisors may send.
 
 use super::conversation_editor::ConversationChange;
-use super::{RequestExecution, RequestResult, agent_lookup, common, submit_change};
-use crate::live::agents::team_cache::MAX_LISTED_COLLEAGUES;
-use crate::live::connection::ConnectedClient;
+use super::execution::{RequestExecution, RequestResult};
+use super::submission::submit_change;
+use super::{agent_lookup, common};
+use crate::live::client::ConnectedClient;
+use crate::live::team_cache::MAX_LISTED_COLLEAGUES;
 use frontdesk_core::conversation::{Command, MAX_REASON_BYTES};
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId};
 use frontdesk_core::limits::start_throttle::TimedRequest;
@@ -33,8 +35,8 @@ pub(super) fn set_agent_status(client: &Arc<ConnectedClient>, r: v1::SetStatus) 
     // Two changes in a row must take effect in this order.
     Ok(RequestExecution::ordered(async move {
         let site = &client.principal().site;
-        let call = client.shared.deps.presence.set_agent_status(site, agent, status, &r.reason);
-        let view = call.await?;
+        let view =
+            client.shared.deps.presence.set_agent_status(site, agent, status, &r.reason).await?;
         Ok(Some(Frame::AgentState(agent_view_to_agent_state(&view))))
     }))
 }
@@ -63,9 +65,7 @@ pub(super) fn decline_offer(client: &Arc<ConnectedClient>, r: v1::DeclineOffer) 
     }
     let client = client.clone();
     Ok(RequestExecution::Concurrent(Box::pin(async move {
-        let call =
-            client.shared.deps.routing.decline_offer(client.principal(), id, offer, &r.reason);
-        call.await?;
+        client.shared.deps.routing.decline_offer(client.principal(), id, offer, &r.reason).await?;
         Ok(Some(Frame::Done(v1::Done {})))
     })))
 }

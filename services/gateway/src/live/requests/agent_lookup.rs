@@ -1,7 +1,7 @@
 //! Looks up agents of the caller's site for requests that name them.
 
-use crate::live::LiveState;
-use crate::live::connection::ConnectedClient;
+use crate::live::client::ConnectedClient;
+use crate::live::state::LiveState;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::Participant;
@@ -38,8 +38,7 @@ pub(super) async fn load_connected_agent(
 ) -> Result<Participant, ApiError> {
     let participant =
         load_agent_participant(&client.shared, &client.principal().site, agent).await?;
-    let call = client.shared.deps.presence.find_agent(&client.principal().site, agent);
-    let view = call.await?;
+    let view = client.shared.deps.presence.find_agent(&client.principal().site, agent).await?;
     if view.is_none_or(|view| view.status == AgentStatus::Offline) {
         return Err(ApiError::InvalidState("the agent is offline".into()));
     }
@@ -50,8 +49,8 @@ pub(super) async fn load_connected_agent(
 pub(super) async fn list_connected_agents(
     client: &ConnectedClient,
 ) -> Result<Vec<Arc<AgentView>>, ApiError> {
-    let call = client.shared.deps.presence.list_recent_agents(&client.principal().site);
-    let mut agents = call.await?;
+    let mut agents =
+        client.shared.deps.presence.list_recent_agents(&client.principal().site).await?;
     agents.retain(|agent| agent.status != AgentStatus::Offline);
     Ok(agents)
 }

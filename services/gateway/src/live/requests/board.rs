@@ -1,11 +1,12 @@
 //! The live board of a site, which only supervisors may follow, and the changes of its lists.
 
 use super::agent_lookup::parse_name_query;
-use super::{RequestExecution, RequestResult, finished_with_frame};
-use crate::live::connection::ConnectedClient;
+use super::execution::{RequestExecution, RequestResult, finished_with_frame};
+use crate::live::client::ConnectedClient;
 use crate::live::lists::start_watching_inbox;
-use crate::live::supervisor_board::{BoardWatcher, start_watching_board};
+use crate::live::supervisor_board::start_watching_board;
 use crate::live::team_rooms::start_watching_rooms;
+use crate::live::watchers::board_updates::BoardWatcher;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use std::sync::Arc;
 

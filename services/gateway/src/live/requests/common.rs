@@ -1,30 +1,27 @@
 //! Requests that both visitors and agents may send.
 
-use super::message_files::MessageFiles;
-use super::{
-    RequestAnswer, RequestExecution, RequestResult, StartedRequest, finished_with_frame, guests,
+use super::execution::{
+    RequestAnswer, RequestExecution, RequestResult, StartedRequest, finished_with_frame,
 };
-use crate::live::connection::ConnectedClient;
+use super::guest_conversations::add_guest_conversations;
+use super::message_files::MessageFiles;
+use super::pending_message::PendingMessage;
+use crate::live::client::{ConnectedClient, audit};
 use crate::live::delivery::following;
 use crate::live::delivery::history_budget::read_page_within_budget;
-use crate::live::requests::audit;
+use crate::live::frames::codec::history_event_to_push;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    Attachment, Command, CommandEnvelope, CommandOutcome, ConversationPhase, ECHO_PREFIX,
-    SCHEDULED_PREFIX,
+    Attachment, Command, ConversationPhase, ECHO_PREFIX, SCHEDULED_PREFIX,
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
-use frontdesk_core::principal::{Origin, UserRole};
+use frontdesk_core::principal::UserRole;
 use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_desk_rpc::desk_api::resolve_page_limit;
-use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{
-    CommandReplyFuture, ConversationFilter, EventPageEntry, EventPageQuery,
-};
-use frontdesk_telemetry::traces::{self, Span, TraceSpanKind};
-use prost::Message as _;
+use frontdesk_rpc::api::sessions::{ConversationFilter, EventPageQuery};
+use frontdesk_telemetry::traces;
 use std::sync::Arc;
 
 pub(crate) const DEFAULT_HISTORY_EVENTS: u32 = 50;
@@ -88,102 +85,6 @@ pub(crate) fn parse_reply_id(field: &str, id: &str) -> Result<ClientMsgId, ApiEr
         return Err(ApiError::invalid_field(field, format!("must not begin with {prefix}")));
     }
     id.parse::<ClientMsgId>().map_err(|error| ApiError::invalid_field(field, error))
-}
-
-/// A submitted message or note.
-pub(crate) struct PendingMessage {
-    pub(crate) conversation: ConversationId,
-    pub(crate) client_msg_id: ClientMsgId,
-    /// Has no time limit of its own: the waiting code must set one.
-    pub(crate) outcome: CommandReplyFuture,
-    /// Set when the trace is recorded.
-    pub(crate) trace: Option<Box<MessageTraceSpans>>,
-}
-
-/// The spans of a submitted message. They end with its answer.
-pub(crate) struct MessageTraceSpans {
-    /// From submitting the command to the owner's answer.
-    command_span: Span,
-    /// From the receipt of the request. It ends last. `None` when other code ends it.
-    request_span: Option<Span>,
-}
-
-/// Starts the span of a command to the conversation's owner.
-pub(super) fn begin_command_span(conversation: ConversationId, trace: TraceContext) -> Span {
-    let mut span = Span::new_child("sessions.command", TraceSpanKind::Client, trace);
-    span.set_attribute("conversation", conversation.to_string());
-    span
-}
-
-impl PendingMessage {
-    /// Submits the command of a message or note. Its trace is recorded as part of `trace`.
-    pub(super) fn submit_message_command(
-        client: &ConnectedClient,
-        conversation: ConversationId,
-        client_msg_id: ClientMsgId,
-        command: Command,
-        trace: Option<TraceContext>,
-    ) -> Self {
-        client.shared.limiter.count_message(conversation);
-        let origin = Origin::Client(client.principal().clone());
-        let envelope = CommandEnvelope { conversation, origin, command };
-        let sessions = &client.shared.deps.sessions;
-        let Some(trace) = trace else {
-            let outcome = sessions.submit_command(envelope);
-            return Self { conversation, client_msg_id, outcome, trace: None };
-        };
-        let command_span = begin_command_span(conversation, trace);
-        let outcome = sessions.submit_traced_command(envelope, command_span.context());
-        let trace = Some(Box::new(MessageTraceSpans { command_span, request_span: None }));
-        Self { conversation, client_msg_id, outcome, trace }
-    }
-
-    /// Adds the span of the request, which ends with the answer.
-    pub(crate) fn with_request_span(mut self, request_span: Option<Span>) -> Self {
-        if let Some(trace) = &mut self.trace {
-            trace.request_span = request_span;
-        }
-        self
-    }
-
-    /// Ends the spans with this outcome. Returns whether the trace is recorded.
-    pub(crate) fn finish_message_spans(&mut self, outcome: Result<(), &ApiError>) -> bool {
-        let Some(trace) = self.trace.take() else { return false };
-        let MessageTraceSpans { command_span, request_span } = *trace;
-        let outcome = outcome.map_err(ApiError::metric_label);
-        command_span.end_with_outcome(outcome);
-        if let Some(request_span) = request_span {
-            request_span.end_with_outcome(outcome);
-        }
-        true
-    }
-
-    /// Converts the outcome to the acknowledgement for the sender.
-    pub(crate) fn acknowledgement_from_outcome(
-        &self,
-        outcome: CommandOutcome,
-    ) -> Result<MessageAcknowledgement, ApiError> {
-        let CommandOutcome::Sent { seq, at, duplicate } = outcome else {
-            return Err(ApiError::Internal("the owner did not return the message's seq".into()));
-        };
-        let conversation = self.conversation;
-        let client_msg_id = self.client_msg_id.clone();
-        Ok(MessageAcknowledgement {
-            conversation,
-            client_msg_id,
-            seq,
-            sent_at: at,
-            is_duplicate: duplicate,
-        })
-    }
-
-    pub(super) async fn wait_for_answer(mut self) -> RequestAnswer {
-        let outcome = (&mut self.outcome).await;
-        let acknowledgement =
-            outcome.and_then(|outcome| self.acknowledgement_from_outcome(outcome));
-        self.finish_message_spans(acknowledgement.as_ref().map(drop));
-        acknowledgement.map(|acknowledgement| Some(Frame::Sent(acknowledgement.to_sent_proto())))
-    }
 }
 
 /// Follows a conversation after a cursor.
@@ -250,14 +151,6 @@ pub(super) fn read_history(client: &Arc<ConnectedClient>, r: &v1::GetHistory) ->
     }))
 }
 
-/// Converts an event of a page for clients.
-pub(crate) fn history_event_to_push(event: &EventPageEntry) -> Result<v1::EventPush, ApiError> {
-    let decoded = v1::Event::decode(&*event.encoded_event)
-        .map_err(|e| ApiError::Internal(format!("cannot decode event {}: {e}", event.seq)))?;
-    let previous_seq = event.previous_seq.get();
-    Ok(v1::EventPush { event: Some(decoded), previous_seq, ..Default::default() })
-}
-
 /// The caller's own conversations, including those in which an agent is a guest.
 pub(super) fn list_conversations(
     client: &Arc<ConnectedClient>,
@@ -279,14 +172,12 @@ pub(super) fn list_conversations(
         };
 
         // Resolved conversations of a visitor are removed below, so more are requested here.
-        let call = client.shared.deps.sessions.list_conversation_summaries(
-            site.clone(),
-            filter,
-            MAX_LISTED_CONVERSATIONS,
-        );
-        let mut summaries = call.await?;
+        let sessions = &client.shared.deps.sessions;
+        let mut summaries = sessions
+            .list_conversation_summaries(site.clone(), filter, MAX_LISTED_CONVERSATIONS)
+            .await?;
         drop(turn);
-        guests::add_guest_conversations(&client, &mut summaries).await;
+        add_guest_conversations(&client, &mut summaries).await;
         if client.principal().role == UserRole::RestrictedAgent {
             let own_id = client.principal().id;
             summaries.retain(|one| one.current_agents().any(|agent| agent.as_uuid() == own_id));

@@ -6,8 +6,8 @@ use super::agent_lookup::load_agent_participant;
 use crate::admission::peer_address::PeerAddress;
 use crate::identity::audit::{ConversationAccess, is_own_conversation, record_conversation_access};
 use crate::identity::queue_limit::load_readable_summary;
-use crate::live::LiveState;
-use crate::live::connection::ConnectedClient;
+use crate::live::client::ConnectedClient;
+use crate::live::state::LiveState;
 use frontdesk_core::conversation::{
     Command, CommandError, ConversationSummary, MAX_MENTIONS, Outcome, SnoozeRequest,
 };

@@ -1,9 +1,9 @@
 //! Submits the commands that open a conversation, within the visitor's limit of open conversations.
 //! Every start and every reopening must go through here.
 
-use super::submit_command_envelope;
+use super::submission::submit_command_envelope;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
-use crate::live::connection::ConnectedClient;
+use crate::live::client::ConnectedClient;
 use frontdesk_core::conversation::{CommandEnvelope, ConversationOpening};
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::limits::start_throttle::TimedRequest;

@@ -1,9 +1,9 @@
 //! Starts a conversation.
 
-use super::RequestAnswer;
 use super::conversation_opening::submit_opening_command;
+use super::execution::RequestAnswer;
 use crate::identity::customers::check_anonymous_visitors_allowed;
-use crate::live::connection::ConnectedClient;
+use crate::live::client::ConnectedClient;
 use crate::live::delivery::following;
 use frontdesk_core::conversation::{Command, CommandEnvelope, CompanyFacts, StartRequest};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};

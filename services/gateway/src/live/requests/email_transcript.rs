@@ -2,10 +2,11 @@
 //! many an address gets.
 
 use super::conversation_editor::ConversationEditor;
-use super::{RequestAnswer, RequestExecution, RequestResult, submit_command_envelope};
+use super::execution::{RequestAnswer, RequestExecution, RequestResult};
+use super::submission::submit_command_envelope;
 use crate::identity::session_basis::link_of_claim_error;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
-use crate::live::connection::ConnectedClient;
+use crate::live::client::ConnectedClient;
 use frontdesk_core::conversation::{CommandEnvelope, Event};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
@@ -81,8 +82,8 @@ async fn load_requests(
     let mut requests = Vec::new();
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
-        let call = client.shared.deps.sessions.scan_event_page(id, Audience::Internal, after);
-        let page = call.await?;
+        let page =
+            client.shared.deps.sessions.scan_event_page(id, Audience::Internal, after).await?;
         let events = page.events.into_iter().flat_map(|event| event_from_proto(event, Seq::ZERO));
         requests.extend(events.filter(|event| transcript_recipient(event).is_some()));
         next_page = page.next_page;

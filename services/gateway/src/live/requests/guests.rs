@@ -2,17 +2,13 @@
 //! invitations, mentions, joining and leaving.
 
 use super::conversation_editor::ConversationEditor;
+use super::execution::{RequestAnswer, RequestExecution, RequestResult};
 use super::message_files::MessageFiles;
-use super::{
-    RequestAnswer, RequestExecution, RequestResult, agent_lookup, common, submit_and_answer_done,
-    submit_command, submit_for_sent, supervisor,
-};
-use crate::deps::with_deadline;
-use crate::live::LiveState;
-use crate::live::connection::ConnectedClient;
-use frontdesk_core::conversation::{
-    AttentionRequestKind, Command, ConversationSummary, MAX_INVITATION_NOTE_BYTES,
-};
+use super::submission::{submit_and_answer_done, submit_command, submit_for_sent};
+use super::{agent_lookup, common, supervisor};
+use crate::live::client::ConnectedClient;
+use crate::live::state::LiveState;
+use frontdesk_core::conversation::{AttentionRequestKind, Command, MAX_INVITATION_NOTE_BYTES};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq};
 use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_desk_core::audit::AuditAction;
@@ -21,14 +17,7 @@ use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 use futures::FutureExt as _;
 use serde_json::json;
-use std::cmp::Reverse;
 use std::sync::Arc;
-use std::time::Duration;
-
-/// Maximum number of conversations that are listed for an agent as a guest.
-const MAX_GUEST_CONVERSATIONS: usize = 50;
-/// The time limit for adding them to a list. The agent's own conversations are more urgent.
-const GUEST_LIST_DEADLINE: Duration = Duration::from_secs(1);
 
 /// Invites an agent to a conversation and notifies that agent.
 pub(super) fn invite_agent(client: &Arc<ConnectedClient>, r: v1::InviteAgent) -> RequestResult {
@@ -100,36 +89,6 @@ pub(super) fn leave_or_dismiss_guest(
     let id: ConversationId = r.conversation_id.parse()?;
     let details = json!({ "agent": r.agent_id });
     Ok(supervisor::submit_with_audit(client, id, AuditAction::DISMISS_GUEST, details, leave))
-}
-
-/// Adds the conversations in which an agent is a guest, as far as they can be read, and sorts the
-/// list again.
-pub(super) async fn add_guest_conversations(
-    client: &ConnectedClient,
-    list: &mut Vec<ConversationSummary>,
-) {
-    let Some(agent) = client.principal().agent_id() else { return };
-    let call = client.shared.deps.routing.list_guest_conversations(&client.principal().site, agent);
-    let guest_conversations = match with_deadline(GUEST_LIST_DEADLINE, "routing", call).await {
-        Ok(conversation_ids) => conversation_ids,
-        Err(error) => {
-            tracing::debug!(
-                %agent,
-                %error,
-                "failed to list conversations with the agent as a guest, leaving them out"
-            );
-            return;
-        }
-    };
-
-    for id in guest_conversations.into_iter().take(MAX_GUEST_CONVERSATIONS) {
-        if list.iter().any(|summary| summary.id == id) {
-            continue;
-        }
-        // Conversations that cannot be read now appear in a later list.
-        list.extend(client.load_conversation_summary(id).await);
-    }
-    list.sort_by_key(|summary| Reverse(summary.last_event_at));
 }
 
 /// Adds a private note and notifies the mentioned agents.

@@ -5,84 +5,46 @@
 
 mod agent;
 mod agent_lookup;
-pub(crate) mod audit;
 mod board;
 pub(crate) mod common;
 pub(crate) mod conversation_editor;
 mod conversation_opening;
 mod conversation_start;
 mod email_transcript;
+pub(super) mod execution;
+mod guest_conversations;
 pub(crate) mod guests;
 pub(crate) mod message_files;
+mod pending_message;
 mod private_answers;
 mod queue_guard;
 mod request_names;
 mod request_scopes;
 mod request_tracing;
 mod rules;
+mod submission;
 mod supervisor;
 mod tickets;
 mod transfer;
 mod typing;
 mod visitor;
 
-pub(crate) use common::{PendingMessage, submit_message};
+pub(crate) use common::submit_message;
+pub(crate) use pending_message::PendingMessage;
 pub(crate) use queue_guard::{find_unchecked_conversation, handle_request};
 pub(crate) use request_names::{request_conversation_id, request_name};
 pub(crate) use request_scopes::{check_request_role, check_request_scope};
 pub(crate) use request_tracing::trace_request;
 
-use crate::live::connection::ConnectedClient;
-use conversation_editor::{ConversationChange, ConversationEditor};
-use frontdesk_core::conversation::{Command, CommandEnvelope, CommandOutcome};
-use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
-use frontdesk_core::principal::Origin;
-use frontdesk_proto::v1::{self, client_frame::Request, server_frame::Frame};
-use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::traces;
-use futures::FutureExt as _;
-use futures::future::BoxFuture;
+use super::client::ConnectedClient;
+use conversation_editor::ConversationChange;
+use execution::finished_with_frame;
+pub(crate) use execution::{RequestExecution, StartedRequest};
+use frontdesk_core::conversation::Command;
+use frontdesk_core::ids::Seq;
+use frontdesk_proto::v1::client_frame::Request;
 use std::sync::Arc;
-
-pub(crate) type RequestAnswer = Result<Option<Frame>, ApiError>;
-/// An error rejects the request before it starts.
-type RequestResult = Result<RequestExecution, ApiError>;
-pub(crate) type PendingAnswer = BoxFuture<'static, RequestAnswer>;
-
-/// The way in which a request is handled.
-pub(crate) enum RequestExecution {
-    /// The request is finished.
-    Finished(Box<RequestAnswer>),
-    /// The request has started. Later requests need not wait for it.
-    Concurrent(PendingAnswer),
-    /// Later requests must wait until this one has started.
-    Ordered(BoxFuture<'static, StartedRequest>),
-}
-
-/// The result of starting an ordered request.
-pub(crate) enum StartedRequest {
-    /// The request is finished.
-    Answered(Box<RequestAnswer>),
-    /// The request has started. Later requests need not wait for the rest.
-    AnswerPending(PendingAnswer),
-}
-
-impl RequestExecution {
-    /// Later requests wait for the answer.
-    fn ordered(answer: impl Future<Output = RequestAnswer> + Send + 'static) -> Self {
-        Self::Ordered(Box::pin(answer.map(|answer| StartedRequest::Answered(Box::new(answer)))))
-    }
-
-    /// Later requests wait for `start`, but not for the answer that it returns.
-    fn ordered_start(
-        start: impl Future<Output = Result<PendingAnswer, ApiError>> + Send + 'static,
-    ) -> Self {
-        Self::Ordered(Box::pin(start.map(|started| match started {
-            Ok(answer) => StartedRequest::AnswerPending(answer),
-            Err(error) => StartedRequest::Answered(Box::new(Err(error))),
-        })))
-    }
-}
+use submission::{submit_and_answer_done, submit_change};
 
 fn execute_request(client: &Arc<ConnectedClient>, request: Request) -> RequestExecution {
     let execution = match request {
@@ -138,89 +100,4 @@ fn execute_request(client: &Arc<ConnectedClient>, request: Request) -> RequestEx
         }
     };
     execution.unwrap_or_else(|error| RequestExecution::Finished(Box::new(Err(error))))
-}
-
-fn finished_with_frame(frame: Option<Frame>) -> RequestExecution {
-    RequestExecution::Finished(Box::new(Ok(frame)))
-}
-
-/// Submits a command now, in order. The future waits for the outcome.
-fn submit_command(
-    client: &ConnectedClient,
-    id: ConversationId,
-    command: Command,
-) -> impl Future<Output = Result<CommandOutcome, ApiError>> + Send + use<> {
-    let origin = Origin::Client(client.principal().clone());
-    submit_command_envelope(client, CommandEnvelope { conversation: id, origin, command })
-}
-
-fn submit_command_envelope(
-    client: &ConnectedClient,
-    envelope: CommandEnvelope,
-) -> impl Future<Output = Result<CommandOutcome, ApiError>> + Send + use<> {
-    let sessions = &client.shared.deps.sessions;
-    let command_span = traces::current_trace_context()
-        .map(|trace| common::begin_command_span(envelope.conversation, trace));
-    let call = match &command_span {
-        None => sessions.submit_command(envelope),
-        Some(command_span) => sessions.submit_traced_command(envelope, command_span.context()),
-    };
-    async move {
-        let outcome = call.await;
-        if let Some(command_span) = command_span {
-            command_span.end_with_outcome(outcome.as_ref().map_err(ApiError::metric_label));
-        }
-        outcome
-    }
-}
-
-/// Submits a command whose answer is Done.
-fn submit_for_done(
-    client: &ConnectedClient,
-    id: ConversationId,
-    command: Command,
-) -> PendingAnswer {
-    let call = submit_command(client, id, command);
-    Box::pin(async move { call.await.map(|_| Some(Frame::Done(v1::Done {}))) })
-}
-
-fn submit_and_answer_done(client: &ConnectedClient, id: &str, command: Command) -> RequestResult {
-    Ok(RequestExecution::Concurrent(submit_for_done(client, id.parse()?, command)))
-}
-
-/// The answer is Done.
-fn submit_change(
-    client: &Arc<ConnectedClient>,
-    id: &str,
-    change: ConversationChange,
-) -> RequestResult {
-    let id = id.parse()?;
-    let submit = move |client: &ConnectedClient, commands: Vec<Command>| -> PendingAnswer {
-        let calls = commands.into_iter().map(|command| submit_command(client, id, command));
-        let calls = futures::future::try_join_all(calls);
-        Box::pin(async move { calls.await.map(|_| Some(Frame::Done(v1::Done {}))) })
-    };
-
-    // This saves reading the summary: `queue_guard` has checked the access, and no entry is due.
-    if !client.principal().role.may_supervise() {
-        return Ok(RequestExecution::Concurrent(submit(client, change.commands)));
-    }
-
-    let client = client.clone();
-    Ok(RequestExecution::ordered_start(async move {
-        let commands = ConversationEditor::of_client(&client).admit_commands(id, change).await?;
-        Ok(submit(&client, commands))
-    }))
-}
-
-/// Submits a command whose answer is Sent.
-fn submit_for_sent(
-    client: &ConnectedClient,
-    id: ConversationId,
-    client_msg_id: ClientMsgId,
-    command: Command,
-) -> PendingAnswer {
-    let trace = traces::current_trace_context();
-    let message = PendingMessage::submit_message_command(client, id, client_msg_id, command, trace);
-    Box::pin(message.wait_for_answer())
 }

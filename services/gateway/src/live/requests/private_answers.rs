@@ -1,8 +1,8 @@
 //! Records a survey's answer that comes through the link of a claimed address. The chat's visitor
 //! may be another person, and must not learn it.
 
-use super::submit_command_envelope;
-use crate::live::connection::ConnectedClient;
+use super::submission::submit_command_envelope;
+use crate::live::client::ConnectedClient;
 use frontdesk_core::conversation::{Command, CommandEnvelope, CommandOutcome};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::Origin;

@@ -1,9 +1,10 @@
 //! Keeps an agent from changing conversations outside their own queues. The owner of a conversation
 //! does not know `limit_agents_to_own_queues`, and lets the whole team change what is not live.
 
-use super::{RequestExecution, StartedRequest, execute_request, request_conversation_id};
+use super::execution::{RequestExecution, StartedRequest};
+use super::{execute_request, request_conversation_id};
 use crate::identity::queue_limit::check_queue_limit;
-use crate::live::connection::ConnectedClient;
+use crate::live::client::ConnectedClient;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_rpc::ApiError;

@@ -5,7 +5,7 @@ use super::request_conversation_id;
 use crate::identity::session_basis::{
     ConversationScope, SessionBasis, link_of_claim_error, outside_link_error,
 };
-use crate::live::lists::asks_for_lists;
+use crate::live::watchers::inbox_watches::asks_for_lists;
 use frontdesk_core::conversation::COLLABORATOR_REJECTION;
 use frontdesk_core::principal::UserRole;
 use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;

@@ -1,6 +1,6 @@
 //! Handles requests whose trace is recorded. Other requests do not pass through this module.
 
-use super::{PendingAnswer, RequestAnswer, RequestExecution, StartedRequest};
+use super::execution::{PendingAnswer, RequestAnswer, RequestExecution, StartedRequest};
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::traces::{self, Span};
 

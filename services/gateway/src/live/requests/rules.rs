@@ -1,13 +1,16 @@
 //! Answers to questions, and macros. The conversation's owner carries out all actions.
 
-use super::common::{history_event_to_push, parse_reply_id};
+use super::agent_lookup;
+use super::common::parse_reply_id;
+use super::execution::{PendingAnswer, RequestExecution, RequestResult};
 use super::private_answers::try_private_answer;
 use super::request_scopes::address_change_by_link_error;
-use super::{PendingAnswer, RequestExecution, RequestResult, agent_lookup, submit_for_sent};
+use super::submission::submit_for_sent;
 use crate::identity::session_basis::{ConversationScope, link_of_claim_error};
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
-use crate::live::connection::ConnectedClient;
+use crate::live::client::ConnectedClient;
 use crate::live::delivery::history_budget::read_page_within_budget;
+use crate::live::frames::codec::history_event_to_push;
 use frontdesk_core::conversation::{
     CONFIRMATION_QUESTION, Command, CommandOutcome, ConversationSummary,
 };

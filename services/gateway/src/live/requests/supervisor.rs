@@ -3,9 +3,9 @@
 
 use super::common::ensure_following_and_return_state;
 use super::conversation_editor::{ConversationChange, ConversationEditor};
-use super::{RequestExecution, RequestResult, submit_change, submit_for_done, submit_for_sent};
-use crate::live::connection::ConnectedClient;
-use crate::live::requests::audit;
+use super::execution::{RequestExecution, RequestResult};
+use super::submission::{submit_change, submit_for_done, submit_for_sent};
+use crate::live::client::{ConnectedClient, audit};
 use frontdesk_core::conversation::{Command, MAX_REASON_BYTES};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId};
 use frontdesk_desk_core::audit::AuditAction;

@@ -1,8 +1,9 @@
 //! Snoozing, waking and fields.
 
 use super::conversation_editor::ConversationChange;
-use super::{RequestResult, submit_change};
-use crate::live::connection::ConnectedClient;
+use super::execution::RequestResult;
+use super::submission::submit_change;
+use crate::live::client::ConnectedClient;
 use frontdesk_core::conversation::Command;
 use frontdesk_proto::convert::{ConvertError, field_values_from_proto, snooze_request_from_proto};
 use frontdesk_proto::v1;

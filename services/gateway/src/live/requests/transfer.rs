@@ -1,7 +1,9 @@
 //! Transfers a conversation to another agent or queue.
 
-use super::{RequestExecution, RequestResult, agent_lookup, submit_for_done};
-use crate::live::connection::ConnectedClient;
+use super::agent_lookup;
+use super::execution::{RequestExecution, RequestResult};
+use super::submission::submit_for_done;
+use crate::live::client::ConnectedClient;
 use frontdesk_core::conversation::{Command, TransferTarget};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
 use frontdesk_core::presence::AgentView;

@@ -1,8 +1,9 @@
 //! Passes on that somebody is typing or looking. A visitor's unsent text must reach the staff only
 //! if the site has turned that on.
 
-use super::{RequestExecution, RequestResult, submit_and_answer_done, submit_for_done};
-use crate::live::connection::ConnectedClient;
+use super::execution::{RequestExecution, RequestResult};
+use super::submission::{submit_and_answer_done, submit_for_done};
+use crate::live::client::ConnectedClient;
 use frontdesk_core::conversation::{Command, MAX_TYPING_TEXT_BYTES};
 use frontdesk_core::principal::UserRole;
 use frontdesk_proto::convert::participant_to_proto;

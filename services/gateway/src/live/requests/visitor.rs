@@ -3,13 +3,12 @@
 use super::conversation_editor::ConversationEditor;
 use super::conversation_opening::submit_opening_command;
 use super::conversation_start::{self, NewConversation};
+use super::execution::{RequestAnswer, RequestExecution, RequestResult};
 use super::private_answers::try_private_answer;
-use super::{
-    RequestAnswer, RequestExecution, RequestResult, submit_command_envelope, submit_for_done,
-};
+use super::submission::{submit_command_envelope, submit_for_done};
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
-use crate::live::connection::ConnectedClient;
+use crate::live::client::ConnectedClient;
 use frontdesk_core::conversation::{Command, CommandEnvelope, ContactDetails, ConversationPhase};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;

@@ -1,7 +1,8 @@
 //! Collects the data of a board.
 
-use super::board_content::{self, BoardData, SiteBoard};
-use crate::live::LiveState;
+use crate::live::state::LiveState;
+use crate::live::watchers::board_content;
+use crate::live::watchers::board_content::{BoardData, SiteBoard};
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_desk_rpc::statistics::QueueDayCounts;
 use frontdesk_rpc::ApiError;

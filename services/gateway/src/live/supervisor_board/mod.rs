@@ -1,25 +1,20 @@
 //! The supervisors' live board. The gateway collects a site's data once per second for all watchers
 //! together. A watcher gets only the agents on its screen, and only when they change.
 
-mod board_content;
 mod board_loading;
-mod board_updates;
 #[cfg(test)]
 mod tests;
 
-use crate::live::LiveState;
-use crate::live::delivery::registry::ReaderConnection;
-use crate::live::site_watchers::SiteWatchers;
+use super::registry::ReaderConnection;
+use super::state::LiveState;
+use super::watchers::board_updates::BoardWatcher;
 use board_loading::{DayCountsSender, load_board, refresh_day_counts_periodically};
-pub(crate) use board_updates::BoardWatcher;
 use frontdesk_runtime::with_clone;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// The first board waits this long for today's counts. Without them it shows zeros.
 const FIRST_COUNTS_WAIT: Duration = Duration::from_millis(500);
-
-pub(crate) type BoardWatchers = SiteWatchers<BoardWatcher>;
 
 /// The collecting task ends when nobody watches any more or the gateway stops.
 pub(crate) fn start_watching_board(

@@ -1,12 +1,14 @@
 //! Tests the timing and recipients of boards, and that a board agrees with the lists.
 
-use super::board_content::{self, BoardData, SiteBoard};
-use super::{BoardWatcher, BoardWatchers};
+use super::BoardWatcher;
 use crate::live::delivery::conversation_follower::take_pushed_frames;
-use crate::live::delivery::registry::ReaderConnection;
 use crate::live::frames::codec::WireFormat;
 use crate::live::frames::outbox::FrameDurability;
-use crate::live::site_watchers::SiteWatcher as _;
+use crate::live::registry::ReaderConnection;
+use crate::live::watchers::board_content;
+use crate::live::watchers::board_content::{BoardData, SiteBoard};
+use crate::live::watchers::board_updates::BoardWatchers;
+use crate::live::watchers::site_watchers::SiteWatcher as _;
 use crate::testing::*;
 use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::presence::{

@@ -4,11 +4,12 @@
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
 use crate::admission::small_bodies::read_limited_body;
-use crate::live::LiveState;
+use crate::live::connection::origin::FramesRequest;
 use crate::live::connection::{self, ConnectionOrigin, HttpMode};
 use crate::live::frames::codec::MAX_BATCH_BYTES;
 use crate::live::metrics::TransportKind;
 use crate::live::transports::http::HttpTransport;
+use crate::live::transports::state::TransportState;
 use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Version, header};
@@ -30,7 +31,7 @@ const MAX_KNOWN_OFFERS: usize = 100;
 const PROXY_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 
 pub(crate) async fn serve_frames(
-    State(shared): State<Arc<LiveState>>,
+    State(shared): State<Arc<TransportState>>,
     Extension(peer): Extension<PeerAddress>,
     request: Request,
 ) -> Result<Response, HttpError> {
@@ -40,9 +41,9 @@ pub(crate) async fn serve_frames(
     let is_stream = matches!(mode, HttpMode::Stream { .. });
     let (transport, answer) = HttpTransport::with_response(batch, &mode);
     let mut origin = ConnectionOrigin::new(TransportKind::Http, peer, &head.headers);
-    origin.http_mode = Some(Box::new(mode));
+    origin.http_request = Some(Box::new(FramesRequest { mode, pollers: shared.pollers.clone() }));
     // The task ends with the response or when the gateway stops.
-    let connection_task = connection::serve_connection(shared.clone(), transport, origin);
+    let connection_task = connection::serve_connection(shared.live.clone(), transport, origin);
     shared.tasks.spawn("gateway.connection", connection_task);
 
     let mut response = Response::new(answer.into_body().await);

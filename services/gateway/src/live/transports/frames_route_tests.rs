@@ -1,7 +1,7 @@
 //! Tests when requests of `POST /v1/frames` end, and what they leave behind.
 
 use crate::admission::peer_address::PeerAddress;
-use crate::live::agents::pollers::POLLER_LINGER;
+use crate::live::connection_table::POLLER_LINGER;
 use crate::testing::{GatewayFixture, test_principal};
 use axum::body::Body;
 use axum::http::Request;

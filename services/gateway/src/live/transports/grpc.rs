@@ -1,14 +1,14 @@
 //! The gRPC transport of `ChatService.Chat`. It passes batches on as raw bytes, so that they are
 //! decoded and encoded only once, in the same place as those of WebSockets.
 
-use super::{ClientInput, ClientTransport};
 use crate::admission::listener::CHAT_METHOD_PATH;
 use crate::admission::peer_address::PeerAddress;
-use crate::live::LiveState;
+use crate::live::connection::transport::{ClientInput, ClientTransport};
 use crate::live::connection::{self, ConnectionOrigin};
 use crate::live::frames::codec::MAX_BATCH_BYTES;
 use crate::live::frames::outbox::Outbox;
 use crate::live::metrics::TransportKind;
+use crate::live::state::LiveState;
 use bytes::{Buf as _, Bytes};
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::raw_codec::RawCodec;

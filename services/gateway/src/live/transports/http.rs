@@ -1,8 +1,8 @@
 //! The HTTP transport of `POST /v1/frames`. It yields the request's one batch, and writes batches
 //! as lines of the response. Nothing outlives the request, so any gateway can serve the next one.
 
-use super::{ClientInput, ClientTransport};
 use crate::live::connection::HttpMode;
+use crate::live::connection::transport::{ClientInput, ClientTransport};
 use crate::live::frames::codec::MAX_BATCH_BYTES;
 use crate::live::frames::outbox::Outbox;
 use axum::body::Body;

@@ -3,9 +3,10 @@
 use crate::admission::http_error::HttpError;
 use crate::admission::listener::PeekedSocket;
 use crate::admission::peer_address::PeerAddress;
-use crate::live::LiveState;
 use crate::live::connection::{self, ConnectionOrigin};
 use crate::live::metrics::TransportKind;
+use crate::live::state::LiveState;
+use crate::live::transports::state::TransportState;
 use crate::live::transports::ws::WebSocketTransport;
 use axum::Extension;
 use axum::extract::{Request, State};
@@ -28,7 +29,7 @@ const ACCEPT_GUID: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 const UPGRADE_DEADLINE: Duration = Duration::from_secs(10);
 
 pub(crate) async fn serve_websocket_upgrade(
-    State(shared): State<Arc<LiveState>>,
+    State(shared): State<Arc<TransportState>>,
     Extension(peer): Extension<PeerAddress>,
     request: Request,
 ) -> Response {
@@ -38,7 +39,7 @@ pub(crate) async fn serve_websocket_upgrade(
     }
     let reject =
         |error: HttpError| ([(header::SEC_WEBSOCKET_VERSION, "13")], error).into_response();
-    accept_upgrade(&shared, peer, request).unwrap_or_else(reject)
+    accept_upgrade(&shared.live, peer, request).unwrap_or_else(reject)
 }
 
 fn accept_upgrade(

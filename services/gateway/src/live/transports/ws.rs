@@ -5,8 +5,8 @@ use super::ws_frame::{
     FramingViolation, MAX_WRITTEN_HEADER_BYTES, MessageAssembler, WebSocketMessage,
     WebSocketOpcode, write_frame_header,
 };
-use super::{ClientInput, ClientTransport};
 use crate::admission::busy_time::yield_after_large_reads;
+use crate::live::connection::transport::{ClientInput, ClientTransport};
 use crate::live::frames::codec::WireFormat;
 use crate::live::frames::outbox::Outbox;
 use frontdesk_proto::client_errors::CloseCode;

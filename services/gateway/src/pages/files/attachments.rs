@@ -6,9 +6,9 @@ use crate::admission::peer_address::PeerAddress;
 use crate::identity::audit;
 use crate::identity::http_callers::authenticate_participant;
 use crate::identity::queue_limit::load_readable_summary;
-use crate::pages::PagesState;
 use crate::pages::files::upload::{FileUpload, check_conversation_open};
 use crate::pages::files::upload_body::UploadBody;
+use crate::pages::state::PagesState;
 use axum::Extension;
 use axum::body::Body;
 use axum::extract::{Path, State};
@@ -48,7 +48,7 @@ pub(crate) async fn serve_attachment_upload(
     check_conversation_open(&shared, &principal, conversation).await?;
     let name = parse_file_name(&headers)?;
     let requester = peer.signed_in_requester(&principal).with_conversation(conversation);
-    let place = shared.limiter.hold(Resource::Uploads, &requester, 1).map_err(ApiError::from)?;
+    let place = shared.limiter.hold(Resource::Uploads, &requester, 1)?;
     let body = UploadBody::new(shared.clone(), requester, &headers, body);
     let upload = FileUpload { shared, uploader: principal, conversation, file_name: name };
     let record = upload.run_upload(body, place).await?;
@@ -111,7 +111,7 @@ pub(crate) async fn serve_attachment_download(
         return Err(not_found().into());
     }
     let size = record.size_bytes.into();
-    shared.limiter.spend(Resource::DownloadBytes, &requester, size).map_err(ApiError::from)?;
+    shared.limiter.spend(Resource::DownloadBytes, &requester, size)?;
 
     audit::record_conversation_read(
         &shared,
@@ -141,9 +141,11 @@ async fn may_read_file(
     let mut page_end = Some(Seq::ZERO);
     while let Some(end) = page_end {
         let query = EventPageQuery::forwards(file.conversation, Some(reader), end, EVENTS_PER_PAGE);
-        let call =
-            shared.deps.sessions.read_event_page(EventPageQuery { backwards: true, ..query });
-        let page = call.await?;
+        let page = shared
+            .deps
+            .sessions
+            .read_event_page(EventPageQuery { backwards: true, ..query })
+            .await?;
         let bytes: usize = page.events.iter().map(|entry| entry.encoded_event.len()).sum();
         shared.limiter.spend(Resource::DownloadBytes, requester, bytes as u64)?;
 

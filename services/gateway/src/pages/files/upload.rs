@@ -6,10 +6,10 @@
 
 use crate::admission::http_error::HttpError;
 use crate::admission::limiter::LimitPermit;
-use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::deps::with_deadline;
 use crate::identity::queue_limit::load_readable_summary;
-use crate::pages::PagesState;
 use crate::pages::files::upload_body::{UploadBody, unfinished_upload_error};
+use crate::pages::state::PagesState;
 use axum::http::StatusCode;
 use frontdesk_core::conversation::ConversationPhase;
 use frontdesk_core::files::draft_conversation_id;
@@ -28,6 +28,8 @@ use uuid::Uuid;
 /// Even an upload that makes progress must end before the sweep removes its pending record.
 const UPLOAD_DEADLINE: Duration =
     UNSENT_ATTACHMENT_LIFETIME.to_duration().saturating_sub(Duration::from_secs(10 * 60));
+/// The storage of files is no role, so its calls have no deadline of their own.
+const DELETE_FILE_DEADLINE: Duration = Duration::from_secs(5);
 
 pub(crate) struct FileUpload {
     pub(crate) shared: Arc<PagesState>,
@@ -157,7 +159,7 @@ impl FileUpload {
 
     async fn delete_bytes(&self, record: &AttachmentRecord) -> Result<(), ApiError> {
         let deleting = self.shared.deps.blobs.delete_file(&record.site, record.id);
-        with_deadline(CALL_DEADLINE, "attachment storage", deleting).await
+        with_deadline(DELETE_FILE_DEADLINE, "attachment storage", deleting).await
     }
 
     async fn delete_bytes_and_record(&self, record: &AttachmentRecord) -> Result<(), ApiError> {

@@ -2,7 +2,7 @@
 
 use crate::admission::file_transfers::{PROGRESS_BYTES, PROGRESS_DEADLINE};
 use crate::admission::http_error::HttpError;
-use crate::pages::PagesState;
+use crate::pages::state::PagesState;
 use axum::body::{Body, BodyDataStream};
 use axum::http::{HeaderMap, StatusCode, header};
 use bytes::Bytes;

@@ -2,11 +2,12 @@
 
 use super::built_json::BuiltJson;
 use super::layout::HelpPage;
-use super::{HelpParameters, split_path};
+use super::parameters::HelpParameters;
+use super::split_path;
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
-use crate::pages::PagesState;
 use crate::pages::built_pages::serve_web_file;
+use crate::pages::state::PagesState;
 use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, Uri};

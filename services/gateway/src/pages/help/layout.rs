@@ -1,7 +1,7 @@
 //! The HTML of help centres and of the handbook. Their style and script are in `web/src/help`.
 
-use super::HelpParameters;
 use super::built_json::BuiltJson;
+use super::parameters::HelpParameters;
 use crate::pages::built_pages::PAGE_CSP;
 use axum::http::{StatusCode, header};
 use axum::response::{Html, IntoResponse, Response};

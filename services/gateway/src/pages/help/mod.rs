@@ -4,10 +4,11 @@
 mod built_json;
 pub(crate) mod handbook;
 mod layout;
+mod parameters;
 
+use super::state::PagesState;
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
-use crate::pages::PagesState;
 use crate::pages::unknown_paths::serve_unknown_path;
 use axum::Extension;
 use axum::extract::{Query, State};
@@ -23,35 +24,12 @@ use frontdesk_proto::v1::HelpOutcome;
 use frontdesk_rpc::ApiError;
 use layout::HelpPage;
 use maud::html;
-use serde::Deserialize;
+use parameters::HelpParameters;
 use std::sync::Arc;
 
 /// The limit of the sitemap protocol.
 const MAX_SITEMAP_URLS: usize = 50_000;
 const REQUESTS_PER_SITEMAP: u64 = 20;
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-pub(crate) struct HelpParameters {
-    q: String,
-    /// The search is unfinished, so it is not counted.
-    typing: bool,
-    category: Option<String>,
-    page: u16,
-    /// The visitor's answer to "Did this help?".
-    helped: Option<bool>,
-}
-
-impl HelpParameters {
-    fn choose_query(&self, slug: &str) -> HelpQuery {
-        match (slug, self.q.trim(), &self.category) {
-            ("", "", None) => HelpQuery::Overview,
-            ("", "", Some(name)) => HelpQuery::Category { name: name.clone(), page: self.page },
-            ("", text, _) => HelpQuery::Search(text.into()),
-            _ => HelpQuery::Article(slug.into()),
-        }
-    }
-}
 
 /// Asks the desk for one visitor, within the budgets of their network.
 pub(crate) struct HelpVisit<'s> {
@@ -86,9 +64,7 @@ impl<'s> HelpVisit<'s> {
     ) -> Result<(), ApiError> {
         let Self { shared, peer, site } = self;
         shared.limiter.spend(Resource::HelpOutcomes, &peer.anonymous_requester(), 1)?;
-        let call =
-            shared.deps.desk.count_help_outcome(&site.id, outcome, subject.into(), shared.now());
-        call.await
+        shared.deps.desk.count_help_outcome(&site.id, outcome, subject.into(), shared.now()).await
     }
 
     /// Other sites cannot make their visitors count. A lost count does not cost a visitor the page.

@@ -1,9 +1,11 @@
 //! Shows which data formats the processes know, and activates a new one once all of them do.
 
+use super::CtlError;
+use super::connection::VoterGroupConnection;
 use super::recorded_actions::record_action_in_audit_log;
-use super::{ClusterLink, CtlError};
 use crate::cli::OutputFormat;
-use crate::ctl::{print_answer, table};
+use crate::ctl::output::print_answer;
+use crate::ctl::table;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::presence::{PresenceAction, node_name};
 use frontdesk_desk_core::audit::AuditAction;
@@ -30,12 +32,12 @@ struct ProcessFormat {
     newest: Option<DataFormat>,
 }
 
-async fn fetch_format_status(link: &ClusterLink) -> Result<FormatStatus, ApiError> {
+async fn fetch_format_status(connection: &VoterGroupConnection) -> Result<FormatStatus, ApiError> {
     // This read needs a leader, so the voter that lists the others below is up to date.
-    let view = link.fetch_cluster_view().await?;
+    let view = connection.fetch_cluster_view().await?;
     let mut status = FormatStatus::default();
-    for voter in link.cluster.any_voter_client().read_group_status().await?.voters {
-        let info = link.cluster.process_client_at(&voter.address)?.read_process_info().await;
+    for voter in connection.cluster.any_voter_client().read_group_status().await?.voters {
+        let info = connection.cluster.process_client_at(&voter.address)?.read_process_info().await;
         status.processes.push(match info {
             Ok(info) => {
                 status.active = status.active.max(info.active_format);
@@ -53,10 +55,10 @@ async fn fetch_format_status(link: &ClusterLink) -> Result<FormatStatus, ApiErro
 }
 
 pub(super) async fn print_format_status(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     output: OutputFormat,
 ) -> Result<(), CtlError> {
-    print_answer(output, &fetch_format_status(link).await?, |status| {
+    print_answer(output, &fetch_format_status(connection).await?, |status| {
         println!("data format {} is active", status.active);
         let rows = status.processes.iter().map(|ProcessFormat { name, newest }| {
             vec![name.clone(), newest.map_or("no answer".to_owned(), |format| format.to_string())]
@@ -66,12 +68,12 @@ pub(super) async fn print_format_status(
 }
 
 pub(super) async fn activate_newest_format(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     timeout: Duration,
 ) -> Result<(), CtlError> {
     let started_at = Instant::now();
     loop {
-        match try_activation(link, DataFormat::NEWEST).await {
+        match try_activation(connection, DataFormat::NEWEST).await {
             Ok(active) => {
                 println!("data format {active} is active");
                 return Ok(());
@@ -84,8 +86,11 @@ pub(super) async fn activate_newest_format(
 }
 
 /// Returns the format that is active afterwards.
-async fn try_activation(link: &ClusterLink, format: DataFormat) -> Result<DataFormat, CtlError> {
-    let status = fetch_format_status(link).await?;
+async fn try_activation(
+    connection: &VoterGroupConnection,
+    format: DataFormat,
+) -> Result<DataFormat, CtlError> {
+    let status = fetch_format_status(connection).await?;
     if status.active >= format {
         return Ok(status.active);
     }
@@ -99,7 +104,12 @@ async fn try_activation(link: &ClusterLink, format: DataFormat) -> Result<DataFo
         )));
     }
 
-    record_action_in_audit_log(link, AuditAction::ACTIVATE_FORMAT, format.to_string(), json!({}))
-        .await?;
-    link.propose_action(PresenceAction::ActivateFormat { format }).await.map(|()| format)
+    record_action_in_audit_log(
+        connection,
+        AuditAction::ACTIVATE_FORMAT,
+        format.to_string(),
+        json!({}),
+    )
+    .await?;
+    connection.propose_action(PresenceAction::ActivateFormat { format }).await.map(|()| format)
 }

@@ -1,6 +1,7 @@
 //! Finds the health listeners of processes.
 
-use super::{ClusterLink, CtlError, find_live_process};
+use super::CtlError;
+use super::connection::{VoterGroupConnection, find_live_process};
 use frontdesk_core::presence::{NodeRole, node_name};
 use frontdesk_rpc::api::process::ProcessCalls as _;
 use futures::future::join_all;
@@ -8,39 +9,41 @@ use std::net::SocketAddr;
 
 /// Returns one address for each name, in the same order.
 pub(super) async fn find_health_addresses(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     names: &[String],
 ) -> Result<Vec<String>, CtlError> {
-    let voters = &link.settings.cluster.voters;
+    let voters = &connection.settings.cluster.voters;
     let mut addresses = Vec::new();
     for name in names {
         let internal = match voters.iter().find(|voter| voter.name == *name) {
             Some(voter) => voter.address.clone(),
-            None => find_live_process(&link.fetch_cluster_view().await?, name)?.address.to_string(),
+            None => find_live_process(&connection.fetch_cluster_view().await?, name)?
+                .address
+                .to_string(),
         };
-        addresses.push(fetch_health_address(link, name, &internal).await?);
+        addresses.push(fetch_health_address(connection, name, &internal).await?);
     }
     Ok(addresses)
 }
 
 pub(super) async fn find_role_health_addresses(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     role: NodeRole,
 ) -> Result<Vec<(String, Result<String, CtlError>)>, CtlError> {
-    let view = link.fetch_cluster_view().await?;
+    let view = connection.fetch_cluster_view().await?;
     let lookups = view.nodes_with_role(role).map(|node| async move {
         let name = node_name(&node.id);
-        (name.to_owned(), fetch_health_address(link, name, &node.address).await)
+        (name.to_owned(), fetch_health_address(connection, name, &node.address).await)
     });
     Ok(join_all(lookups).await)
 }
 
 async fn fetch_health_address(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     name: &str,
     internal: &str,
 ) -> Result<String, CtlError> {
-    let info = link.cluster.process_client_at(internal)?.read_process_info().await?;
+    let info = connection.cluster.process_client_at(internal)?.read_process_info().await?;
     let address =
         info.health_address.and_then(|health| reachable_health_address(&health, internal));
     address.ok_or_else(|| {

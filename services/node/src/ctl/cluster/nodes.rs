@@ -1,9 +1,11 @@
 //! Lists the processes of the cluster, and drains one.
 
+use super::CtlError;
+use super::connection::{VOTER_REQUEST_TIMEOUT, VoterGroupConnection, find_live_process};
 use super::recorded_actions::record_action_in_audit_log;
-use super::{ClusterLink, CtlError, VOTER_REQUEST_TIMEOUT, find_live_process};
 use crate::cli::OutputFormat;
-use crate::ctl::{print_answer, table};
+use crate::ctl::output::print_answer;
+use crate::ctl::table;
 use crate::plural::format_count;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{ClusterNode, NodeRole, PresenceAction, node_name};
@@ -47,8 +49,11 @@ fn count_owned_shards(view: &ClusterView, node: &NodeId) -> usize {
     view.placements().filter(|(_, placement)| placement.owner == *node).count()
 }
 
-pub(super) async fn print_nodes(link: &ClusterLink, output: OutputFormat) -> Result<(), CtlError> {
-    let view = link.fetch_cluster_view().await?;
+pub(super) async fn print_nodes(
+    connection: &VoterGroupConnection,
+    output: OutputFormat,
+) -> Result<(), CtlError> {
+    let view = connection.fetch_cluster_view().await?;
     let rows: Vec<ClusterNodeRow<'_>> =
         view.nodes().map(|m| ClusterNodeRow::new(&view, m)).collect();
     print_answer(output, &rows, |rows| {
@@ -71,18 +76,18 @@ fn node_row_cells(row: &ClusterNodeRow<'_>) -> Vec<String> {
 
 /// Asks the group to drain a process, and waits until it owns no shards.
 pub(super) async fn drain_node(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     name: &str,
     timeout: Duration,
 ) -> Result<(), CtlError> {
     let deadline = Instant::now() + timeout.max(VOTER_REQUEST_TIMEOUT);
-    let view = link.fetch_cluster_view().await?;
+    let view = connection.fetch_cluster_view().await?;
     let node = find_live_process(&view, name)?.id.clone();
-    record_action_in_audit_log(link, AuditAction::DRAIN, node.to_string(), json!({})).await?;
-    link.propose_action(PresenceAction::DrainNode { node: node.clone() }).await?;
+    record_action_in_audit_log(connection, AuditAction::DRAIN, node.to_string(), json!({})).await?;
+    connection.propose_action(PresenceAction::DrainNode { node: node.clone() }).await?;
 
     loop {
-        let remaining = count_owned_shards(&link.fetch_cluster_view().await?, &node);
+        let remaining = count_owned_shards(&connection.fetch_cluster_view().await?, &node);
         if remaining == 0 {
             println!("{name} is draining and has no shards");
             return Ok(());

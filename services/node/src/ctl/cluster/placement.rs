@@ -1,9 +1,11 @@
 //! Lists the owners of shards, and moves shards by hand.
 
+use super::CtlError;
+use super::connection::{VoterGroupConnection, find_live_process};
 use super::recorded_actions::record_action_in_audit_log;
-use super::{ClusterLink, CtlError, find_live_process};
 use crate::cli::{OutputFormat, ShardedRole};
-use crate::ctl::{print_answer, table};
+use crate::ctl::output::print_answer;
+use crate::ctl::table;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId};
 use frontdesk_core::presence::{NodeRole, PlacedBy, PresenceAction, node_name};
@@ -29,12 +31,12 @@ struct ShardRow {
 
 /// JSON lists every shard. The table combines the shards that have the same owner and state.
 pub(super) async fn print_shard_placement(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     output: OutputFormat,
     role: Option<ShardedRole>,
 ) -> Result<(), CtlError> {
     let role = role.map(NodeRole::from);
-    let view = link.fetch_cluster_view().await?;
+    let view = connection.fetch_cluster_view().await?;
     let rows: Vec<ShardRow> = view
         .placements()
         .filter(|(place, _)| role.is_none_or(|role| place.role == role))
@@ -95,7 +97,7 @@ fn format_shard_ranges(shards: &[u16]) -> String {
 /// Asks the owners to hand over shards. Without a destination the shards stay, but the automatic
 /// plan may move them again.
 pub(super) async fn move_shards(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     role: NodeRole,
     shards: &[u16],
     to: Option<&str>,
@@ -108,7 +110,7 @@ pub(super) async fn move_shards(
         })
         .collect::<Result<Vec<ShardId>, CtlError>>()?;
 
-    let view = link.fetch_cluster_view().await?;
+    let view = connection.fetch_cluster_view().await?;
     let actions = match to {
         Some(name) => {
             let to = find_live_process(&view, name)?.id.clone();
@@ -120,7 +122,7 @@ pub(super) async fn move_shards(
     let affected_shards = format_moved_shards(&actions);
     let details = json!({ "to": to });
     record_action_in_audit_log(
-        link,
+        connection,
         AuditAction::MOVE_SHARDS,
         format!("{} {affected_shards}", role.as_str()),
         details,
@@ -128,7 +130,7 @@ pub(super) async fn move_shards(
     .await?;
 
     for action in actions {
-        link.propose_action(action).await?;
+        connection.propose_action(action).await?;
     }
     Ok(())
 }

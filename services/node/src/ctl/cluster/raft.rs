@@ -1,9 +1,11 @@
 //! Shows and changes the Raft group: its voters and its leader.
 
+use super::CtlError;
+use super::connection::VoterGroupConnection;
 use super::recorded_actions::record_action_in_audit_log;
-use super::{ClusterLink, CtlError, set_voters};
-use crate::cli::{OutputFormat, RaftCommand};
-use crate::ctl::{print_answer, print_json, table};
+use crate::cli::OutputFormat;
+use crate::ctl::output::print_json;
+use crate::ctl::table;
 use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::voter::{MembershipChange, PresenceGroupStatus, Voter as _, VoterStatus};
@@ -12,45 +14,19 @@ use serde_json::json;
 /// How many times the search for the leader follows the hint of a voter.
 const MAX_LEADER_HINTS: usize = 3;
 
-pub(super) async fn run_raft_command(
-    link: &ClusterLink,
-    output: OutputFormat,
-    command: RaftCommand,
-) -> Result<(), CtlError> {
-    let change = match command {
-        RaftCommand::Status => {
-            return print_group_status(&fetch_raft_group_status(link).await?, output);
-        }
-        RaftCommand::Add { address } => MembershipChange::AddLearner { address },
-        RaftCommand::Promote { voter } => MembershipChange::Promote { voter },
-        RaftCommand::Remove { voter } => MembershipChange::Remove { voter },
-        RaftCommand::Transfer { voter } => MembershipChange::TransferLeadership { voter },
-        RaftCommand::SetVoters(args) => return set_voters::set_voters(link, output, &args).await,
-    };
-
-    let outcome = match change {
-        MembershipChange::AddLearner { .. } => "receives the log, and can be promoted",
-        MembershipChange::Promote { .. } => "votes now",
-        MembershipChange::Remove { .. } => "was removed",
-        MembershipChange::TransferLeadership { .. } => "takes over as the leader",
-    };
-    let voter = change_voters(link, change).await?;
-    print_answer(output, &json!({ "voter": voter }), |_| println!("voter {voter} {outcome}"))
-}
-
 /// Carries out one change. Returns the id of the affected voter.
 pub(super) async fn change_voters(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     change: MembershipChange,
 ) -> Result<u64, CtlError> {
     record_action_in_audit_log(
-        link,
+        connection,
         AuditAction::CHANGE_VOTERS,
         format_membership_change(&change),
         json!({}),
     )
     .await?;
-    Ok(link.cluster.any_voter_client().change_voters(change).await?)
+    Ok(connection.cluster.any_voter_client().change_voters(change).await?)
 }
 
 /// Formats a change like the command that requests it.
@@ -65,16 +41,16 @@ pub(super) fn format_membership_change(change: &MembershipChange) -> String {
 
 /// The leader's status, or any voter's if there is no leader.
 pub(crate) async fn fetch_raft_group_status(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
 ) -> Result<PresenceGroupStatus, ApiError> {
-    let mut group_status = link.cluster.any_voter_client().read_group_status().await?;
+    let mut group_status = connection.cluster.any_voter_client().read_group_status().await?;
     for _ in 0..MAX_LEADER_HINTS {
         let leader = group_status
             .voters
             .iter()
             .find(|v| Some(v.id) == group_status.leader && v.id != group_status.reported_by);
         let Some(leader) = leader else { break };
-        match link.cluster.voter_client_at(&leader.address)?.read_group_status().await {
+        match connection.cluster.voter_client_at(&leader.address)?.read_group_status().await {
             Ok(leader_status) => group_status = leader_status,
             Err(_) => break,
         }
@@ -104,7 +80,10 @@ fn group_status_as_json(status: &PresenceGroupStatus) -> serde_json::Value {
     })
 }
 
-fn print_group_status(status: &PresenceGroupStatus, output: OutputFormat) -> Result<(), CtlError> {
+pub(super) fn print_group_status(
+    status: &PresenceGroupStatus,
+    output: OutputFormat,
+) -> Result<(), CtlError> {
     if output == OutputFormat::Json {
         return Ok(print_json(&group_status_as_json(status))?);
     }

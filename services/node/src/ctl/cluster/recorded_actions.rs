@@ -5,7 +5,8 @@
 //! action affects every site, so each site's log gets an entry. Entries must never contain text of
 //! conversations.
 
-use super::{ClusterLink, CtlError};
+use super::CtlError;
+use super::connection::VoterGroupConnection;
 use crate::operator_identity::{current_operator, truncate_text};
 use frontdesk_core::ids::AuditId;
 use frontdesk_core::presence::NodeRole;
@@ -13,30 +14,25 @@ use frontdesk_desk_core::audit::{AuditAction, AuditEntry, MAX_SUBJECT_BYTES};
 use frontdesk_desk_rpc::desk::Desk as _;
 use frontdesk_desk_rpc::remote_desk::RemoteDesk;
 use frontdesk_rpc::ApiError;
-use parking_lot::Mutex;
 use serde_json::Value;
-use std::collections::HashSet;
 use uuid::Uuid;
-
-/// The entries that this command has written. They prevent duplicates when an action is repeated.
-pub(super) type RecordedActions = Mutex<HashSet<(AuditAction, String)>>;
 
 /// Records an action before it is carried out. With `--without-audit` a failure is only printed.
 pub(super) async fn record_action_in_audit_log(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     act: AuditAction,
     subject: String,
     details: Value,
 ) -> Result<(), CtlError> {
-    if link.recorded_actions.lock().contains(&(act.clone(), subject.clone())) {
+    if connection.recorded_actions.lock().contains(&(act.clone(), subject.clone())) {
         return Ok(());
     }
-    match write_audit_entry_per_site(link, &act, &subject, details).await {
+    match write_audit_entry_per_site(connection, &act, &subject, details).await {
         Ok(()) => {
-            link.recorded_actions.lock().insert((act, subject));
+            connection.recorded_actions.lock().insert((act, subject));
             Ok(())
         }
-        Err(error) if link.allow_unrecorded => {
+        Err(error) if connection.allow_unrecorded => {
             eprintln!("cannot write {act} to the audit log, continuing without it: {error}");
             Ok(())
         }
@@ -48,20 +44,21 @@ pub(super) async fn record_action_in_audit_log(
 }
 
 async fn write_audit_entry_per_site(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     act: &AuditAction,
     subject: &str,
     mut details: Value,
 ) -> Result<(), ApiError> {
-    let view = link.fetch_cluster_view().await?;
+    let view = connection.fetch_cluster_view().await?;
     if view.nodes().all(|member| !member.roles.contains(&NodeRole::Desk)) {
         // Waiting for a desk would not help.
         return Err(ApiError::unavailable("no desk process is running"));
     }
 
-    let desk = RemoteDesk::new(link.cluster.clone());
+    let desk = RemoteDesk::new(connection.cluster.clone());
     let author = current_operator();
-    details["certificate"] = client_certificate_subject(link).map_or(Value::Null, Value::String);
+    details["certificate"] =
+        client_certificate_subject(connection).map_or(Value::Null, Value::String);
 
     for site in desk.list_site_configs().await? {
         let entry = AuditEntry {
@@ -78,7 +75,7 @@ async fn write_audit_entry_per_site(
 }
 
 /// The subject of the certificate that this command uses.
-fn client_certificate_subject(link: &ClusterLink) -> Option<String> {
-    let files = link.settings.cluster.tls.as_ref()?;
+fn client_certificate_subject(connection: &VoterGroupConnection) -> Option<String> {
+    let files = connection.settings.cluster.tls.as_ref()?;
     Some(files.read_certificate_validities().ok()?.into_iter().next()?.subject)
 }

@@ -1,8 +1,11 @@
 //! Lists the reservations that use agents' capacity.
 
-use super::{ClusterLink, CtlError, format_time_until};
+use super::CtlError;
+use super::connection::VoterGroupConnection;
 use crate::cli::OutputFormat;
-use crate::ctl::{print_answer, table};
+use crate::clock::now;
+use crate::ctl::output::print_answer;
+use crate::ctl::table;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::{AgentView, ReservationState};
 use frontdesk_core::time::Timestamp;
@@ -33,11 +36,11 @@ struct ReservationRow<'a> {
 
 /// Lists all reservations, or those of one agent.
 pub(super) async fn print_reservations(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     output: OutputFormat,
     agent_filter: Option<&str>,
 ) -> Result<(), CtlError> {
-    let agents = link.cluster.any_voter_client().list_agent_views(None).await?;
+    let agents = connection.cluster.any_voter_client().list_agent_views(None).await?;
     let matches_filter = |agent: &&Arc<AgentView>| {
         agent_filter.is_none_or(|name_or_id| {
             agent.id.to_string() == name_or_id || *agent.profile.name == *name_or_id
@@ -80,4 +83,9 @@ fn reservation_row_cells(row: &ReservationRow<'_>) -> Vec<String> {
         row.kind.to_owned(),
         row.ends_at.map_or_else(|| "-".to_owned(), format_time_until),
     ]
+}
+
+/// Formats the time until `time` for people.
+fn format_time_until(time: Timestamp) -> String {
+    format!("{:.0}s", time.since(now()).to_duration().as_secs_f64())
 }

@@ -2,10 +2,11 @@
 //! Each step depends only on the group's current status, so the command can be interrupted and
 //! repeated at any point.
 
+use super::CtlError;
+use super::connection::VoterGroupConnection;
 use super::raft::{change_voters, fetch_raft_group_status};
-use super::{ClusterLink, CtlError};
 use crate::cli::{OutputFormat, SetVotersArgs};
-use crate::ctl::print_json;
+use crate::ctl::output::print_json;
 use frontdesk_rpc::api::voter::{MembershipChange, PresenceGroupStatus, VoterStatus};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
@@ -35,7 +36,7 @@ enum VoterChangeStep {
 }
 
 pub(super) async fn set_voters(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     output: OutputFormat,
     args: &SetVotersArgs,
 ) -> Result<(), CtlError> {
@@ -50,14 +51,14 @@ pub(super) async fn set_voters(
         _ => AllowedVoterChanges::AddAndRemove,
     };
     let deadline = Instant::now() + Duration::from_secs(args.timeout);
-    if args.skip_without_leader && !has_leader_soon(link).await {
+    if args.skip_without_leader && !has_leader_soon(connection).await {
         eprintln!("the presence group has no leader, so its voters stay as they are");
         return Ok(());
     }
 
     let mut printed_reason = String::new();
     loop {
-        let reason = match perform_next_step(link, output, &args.addresses, allowed).await {
+        let reason = match perform_next_step(connection, output, &args.addresses, allowed).await {
             Ok(true) => return Ok(()),
             Ok(false) => "the group has not finished the change".to_owned(),
             Err(error) => error.to_string(),
@@ -74,13 +75,13 @@ pub(super) async fn set_voters(
 }
 
 /// Adds a `presence` process to the group, and returns once the leader lists it as a voter.
-pub(crate) async fn join_as_voter(link: &ClusterLink, address: &str) {
+pub(crate) async fn join_as_voter(connection: &VoterGroupConnection, address: &str) {
     let try_next_step = async || match plan_next_step(
-        &fetch_raft_group_status(link).await?,
+        &fetch_raft_group_status(connection).await?,
         &[address.to_owned()],
         AllowedVoterChanges::AddOnly,
     ) {
-        VoterChangeStep::Change(change) => change_voters(link, change).await.map(|_| false),
+        VoterChangeStep::Change(change) => change_voters(connection, change).await.map(|_| false),
         VoterChangeStep::Wait(reason) => Err(CtlError::Usage(reason.into())),
         VoterChangeStep::Done => Ok(true),
     };
@@ -98,10 +99,10 @@ pub(crate) async fn join_as_voter(link: &ClusterLink, address: &str) {
     }
 }
 
-async fn has_leader_soon(link: &ClusterLink) -> bool {
+async fn has_leader_soon(connection: &VoterGroupConnection) -> bool {
     let is_of_leader = |status: PresenceGroupStatus| status.leader == Some(status.reported_by);
     let leader_answers = async {
-        while !fetch_raft_group_status(link).await.is_ok_and(is_of_leader) {
+        while !fetch_raft_group_status(connection).await.is_ok_and(is_of_leader) {
             sleep(STEP_DELAY).await;
         }
     };
@@ -110,12 +111,12 @@ async fn has_leader_soon(link: &ClusterLink) -> bool {
 
 /// Carries out one step. Returns true if there was nothing left to do.
 async fn perform_next_step(
-    link: &ClusterLink,
+    connection: &VoterGroupConnection,
     output: OutputFormat,
     wanted_addresses: &[String],
     allowed: AllowedVoterChanges,
 ) -> Result<bool, CtlError> {
-    let group_status = fetch_raft_group_status(link).await?;
+    let group_status = fetch_raft_group_status(connection).await?;
     match plan_next_step(&group_status, wanted_addresses, allowed) {
         VoterChangeStep::Change(change) => {
             let effect = match &change {
@@ -124,7 +125,7 @@ async fn perform_next_step(
                 MembershipChange::Remove { .. } => "was removed",
                 MembershipChange::TransferLeadership { .. } => "becomes the leader",
             };
-            let voter = change_voters(link, change).await?;
+            let voter = change_voters(connection, change).await?;
             if output == OutputFormat::Text {
                 println!("voter {voter} {effect}");
             }

@@ -6,7 +6,6 @@ mod page_rows;
 
 pub(crate) use page_rendering::{format_cell, ordered_field_names};
 
-use super::HealthListenerState;
 use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
@@ -21,6 +20,7 @@ use frontdesk_runtime::clock::Clock;
 use frontdesk_sessions::SessionsService;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use page_rendering::DebugPageFormat;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -211,12 +211,6 @@ pub(super) struct DebugPageQuery {
     conversation: Option<ConversationId>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum DebugPageFormat {
-    Json,
-    Html,
-}
-
 impl DebugPageQuery {
     fn choose_page_format(&self, headers: &HeaderMap) -> DebugPageFormat {
         let accepts = headers.get(header::ACCEPT).and_then(|value| value.to_str().ok());
@@ -230,22 +224,21 @@ impl DebugPageQuery {
 
 /// Lists the pages with their descriptions.
 pub(super) async fn list_debug_pages(
-    State(state): State<HealthListenerState>,
+    State(debug): State<DebugPages>,
     Query(query): Query<DebugPageQuery>,
     headers: HeaderMap,
 ) -> Response {
-    let pages: Vec<(&str, &str)> =
-        state.debug.0.iter().map(|(name, p)| (*name, p.description)).collect();
+    let pages: Vec<(&str, &str)> = debug.0.iter().map(|(name, p)| (*name, p.description)).collect();
     page_rendering::render_page_list(&pages, query.choose_page_format(&headers))
 }
 
 pub(super) async fn show_debug_page(
-    State(state): State<HealthListenerState>,
+    State(debug): State<DebugPages>,
     Path(name): Path<String>,
     Query(query): Query<DebugPageQuery>,
     headers: HeaderMap,
 ) -> Response {
-    let Some((name, page)) = state.debug.0.get_key_value(name.as_str()) else {
+    let Some((name, page)) = debug.0.get_key_value(name.as_str()) else {
         return (StatusCode::NOT_FOUND, "this process has no such page\n").into_response();
     };
     match (page.load_rows)(query.conversation).await {
@@ -253,7 +246,7 @@ pub(super) async fn show_debug_page(
             if query.choose_page_format(&headers) == DebugPageFormat::Json {
                 return axum::Json(rows).into_response();
             }
-            let names: Vec<&str> = state.debug.0.keys().copied().collect();
+            let names: Vec<&str> = debug.0.keys().copied().collect();
             let table = page_rendering::render_html_table(&rows);
             page_rendering::render_html_document(name, page.description, &names, &table)
         }

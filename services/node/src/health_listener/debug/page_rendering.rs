@@ -1,7 +1,6 @@
 //! Formats debug pages as JSON for programs, or as HTML for browsers. The HTML contains no scripts
 //! and loads only the style sheet.
 
-use super::DebugPageFormat;
 use axum::Json;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
@@ -124,6 +123,12 @@ pub(super) fn render_html_table(rows: &Value) -> Markup {
             }
         }
     }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum DebugPageFormat {
+    Json,
+    Html,
 }
 
 #[cfg(test)]

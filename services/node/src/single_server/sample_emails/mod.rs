@@ -1,7 +1,8 @@
 //! The open emails of the sample shop. They arrive as from a mail server. Only resolved emails are
 //! imported, because reports need their past dates.
 
-use super::{SingleServer, SingleServerError};
+use super::SingleServer;
+use super::error::SingleServerError;
 use frontdesk_core::conversation::{Command, CommandEnvelope};
 use frontdesk_core::principal::{Origin, Principal};
 use frontdesk_desk::DevSite;

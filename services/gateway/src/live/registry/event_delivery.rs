@@ -1,0 +1,190 @@
+//! Sends events and hints to those followers of a conversation who may see them.
+
+use super::fan_out::FanOutResult;
+use super::read_progress::LiveEventAction;
+use super::reader_connection::ReaderConnection;
+use super::{FollowingReader, ReaderRegistry};
+use crate::live::frames::codec::{SharedEventEncoder, SharedPushEncoder};
+use crate::live::frames::outbox::{FollowSignal, FrameDurability, PushOutcome};
+use frontdesk_core::cluster::trace_context::TraceContext;
+use frontdesk_core::ids::{AgentId, ConversationId, Seq};
+use frontdesk_core::principal::{Audience, Principal, UserRole};
+use frontdesk_proto::convert::{ReadAccessChange, disguise_outcome};
+use frontdesk_proto::v1::{self, event::Body};
+use frontdesk_telemetry::traces::{self, Span};
+use prost::Message as _;
+use std::cell::RefCell;
+
+/// The scratch buffer shrinks to this size after larger events.
+const MAX_KEPT_SCRATCH_BYTES: usize = 128 * 1024;
+
+thread_local! {
+    /// The buffer in which events are encoded.
+    static EVENT_ENCODE_BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
+}
+
+/// A durable event that came over the bus.
+pub(crate) struct LiveEvent<'a> {
+    pub(crate) conversation: ConversationId,
+    pub(crate) seq: Seq,
+    pub(crate) previous_public_seq: Seq,
+    pub(crate) is_staff_only: bool,
+    pub(crate) encoded_event: &'a [u8],
+    /// The encoded states that go with the event. Each may be empty.
+    pub(crate) staff_state: &'a [u8],
+    pub(crate) visitor_state: &'a [u8],
+    pub(crate) access_change: Option<ReadAccessChange>,
+    /// Set when the event's trace is recorded.
+    pub(crate) trace: Option<TraceContext>,
+}
+
+impl ReaderRegistry {
+    /// Sends a durable event to all followers who may see it.
+    pub(crate) fn deliver_event(&self, live_event: &LiveEvent<'_>) -> FanOutResult {
+        let mut result = FanOutResult::default();
+        let mut conversations = self.lock_conversation_map(live_event.conversation);
+        let Some(topic) = conversations.get_mut(&live_event.conversation) else {
+            return result;
+        };
+
+        let disguised = disguise_outcome(live_event.encoded_event);
+        EVENT_ENCODE_BUFFER.with_borrow_mut(|scratch| {
+            let mut shared = SharedEventEncoder::new(live_event.encoded_event, scratch);
+            topic.followers.retain_mut(|s| {
+                let access_end = first_forbidden_seq(&s.reader.principal, live_event);
+                let has_ended = |s: &mut FollowingReader, at: Seq| {
+                    access_end == Some(at) && s.progress.end_access_before(at)
+                };
+                let keeps_following = !has_ended(s, live_event.seq) && {
+                    match disguised.as_deref().filter(|_| s.reader.audience() == Audience::Public) {
+                        Some(copy) => {
+                            let mut frames = Vec::new();
+                            let mut encoder = SharedEventEncoder::new(copy, &mut frames);
+                            deliver_to_follower(s, live_event, &mut encoder, &mut result);
+                        }
+                        None => deliver_to_follower(s, live_event, &mut shared, &mut result),
+                    }
+                    !has_ended(s, live_event.seq.next())
+                };
+                if !keeps_following {
+                    s.reader
+                        .followed_conversations
+                        .lock()
+                        .retain(|f| *f != live_event.conversation);
+                }
+                keeps_following
+            });
+            scratch.shrink_to(MAX_KEPT_SCRATCH_BYTES);
+        });
+        result.lost_last_follower = topic.followers.is_empty();
+        result
+    }
+
+    /// Sends a hint to all followers who may see it and have room.
+    pub(crate) fn deliver_hint(
+        &self,
+        id: ConversationId,
+        is_staff_only: bool,
+        excluded_person: &[u8],
+        frame: &[u8],
+    ) -> FanOutResult {
+        let mut result = FanOutResult::default();
+        let conversations = self.lock_conversation_map(id);
+        let Some(topic) = conversations.get(&id) else {
+            return result;
+        };
+
+        let mut shared = SharedPushEncoder::new(frame);
+        for reader in topic.followers.iter().filter(|s| s.is_authorized).map(|s| &s.reader) {
+            let is_hidden = is_staff_only && reader.audience() == Audience::Public;
+            if is_hidden || reader.principal.id.as_bytes() == excluded_person {
+                continue;
+            }
+            match shared.get_or_encode_push(reader.outbox.format()) {
+                Some(encoded_frame) => {
+                    match reader.outbox.push_frame(encoded_frame, FrameDurability::Hint) {
+                        PushOutcome::Queued => result.queued_count += 1,
+                        PushOutcome::Dropped => result.dropped_count += 1,
+                        PushOutcome::Closed => {}
+                    }
+                }
+                None => result.is_undecodable = true,
+            }
+        }
+        result
+    }
+}
+
+fn deliver_to_follower<'a>(
+    follower: &mut FollowingReader,
+    event: &LiveEvent<'a>,
+    shared: &mut SharedEventEncoder<'a>,
+    result: &mut FanOutResult,
+) {
+    let (previous_seq, state) = match follower.reader.audience() {
+        Audience::Public if event.is_staff_only => return,
+        Audience::Public => (event.previous_public_seq, event.visitor_state),
+        Audience::Internal => (Seq::new(event.seq.get().saturating_sub(1)), event.staff_state),
+    };
+
+    let outbox = &follower.reader.outbox;
+    let may_send = outbox.has_room() && !needs_access_check(&follower.reader.principal, event);
+    match follower.progress.decide_live_event_action(event.seq, previous_seq, may_send) {
+        LiveEventAction::Send => {
+            match shared.get_or_encode_event(outbox.format(), previous_seq.get(), state) {
+                Some(encoded_frame) => {
+                    if let Some(trace) = event.trace {
+                        outbox.trace_next_frame(begin_delivery_span(trace, &follower.reader));
+                    }
+                    outbox.push_frame(encoded_frame, FrameDurability::Durable);
+                    result.queued_count += 1;
+                }
+                None => result.is_undecodable = true,
+            }
+        }
+        LiveEventAction::StartCatchUp => {
+            outbox.signal_connection_task(FollowSignal::CatchUp(event.conversation))
+        }
+        LiveEventAction::Ignore => {}
+    }
+}
+
+/// Many kinds of events can end a restricted agent's access. The agent reads them from the
+/// conversation's owner, which ends the subscription with an error if one has.
+fn needs_access_check(reader: &Principal, event: &LiveEvent<'_>) -> bool {
+    let is_message = |event: v1::Event| matches!(event.body, Some(Body::Message(_)));
+    reader.role == UserRole::RestrictedAgent
+        && !v1::Event::decode(event.encoded_event).is_ok_and(is_message)
+}
+
+/// The first event that this reader may not see, if the event ends their access. An agent who
+/// is removed still sees the removal.
+fn first_forbidden_seq(principal: &Principal, event: &LiveEvent<'_>) -> Option<Seq> {
+    let is_same_agent =
+        |agent: &AgentId| principal.role.reads_like_agent() && agent.as_uuid() == principal.id;
+    match &event.access_change {
+        Some(ReadAccessChange::Assigned { agent, remaining_readers: readers }) => {
+            let keeps_access = !principal.role.reads_like_agent()
+                || is_same_agent(agent)
+                || readers.iter().any(is_same_agent);
+            (!keeps_access).then_some(event.seq)
+        }
+        Some(ReadAccessChange::GuestDismissed(agent)) => {
+            is_same_agent(agent).then(|| event.seq.next())
+        }
+        Some(ReadAccessChange::CustomerIdentified(customer)) => {
+            let is_other_visitor =
+                principal.role == UserRole::Visitor && !principal.is_visitor_with_id(*customer);
+            is_other_visitor.then_some(event.seq)
+        }
+        None => None,
+    }
+}
+
+/// The span from the bus to a reader's socket.
+fn begin_delivery_span(trace: TraceContext, reader: &ReaderConnection) -> Span {
+    let mut span = Span::new_child("gateway.delivery", traces::TraceSpanKind::Consumer, trace);
+    span.set_attribute("reader", reader.principal.role.as_str());
+    span.set_attribute("connection", reader.connection_id.to_string());
+    span
+}

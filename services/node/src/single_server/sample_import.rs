@@ -1,0 +1,61 @@
+//! Hands sample data to the desk, through the same methods as an import.
+
+use super::SingleServer;
+use super::error::SingleServerError;
+use crate::operator_identity::current_operator;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::principal::Principal;
+use frontdesk_desk_rpc::api_methods::api_methods;
+use frontdesk_desk_rpc::desk_api::ForwardedCall;
+use frontdesk_proto::method::UnaryRequest;
+use frontdesk_proto::v1::import_record::Record;
+use frontdesk_proto::v1::{ImportRecord, ImportRecordsRequest, ImportedConversation, Outcome};
+use frontdesk_rpc::ApiError;
+
+pub(super) const DAY_SECONDS: i64 = 86_400;
+
+pub(super) fn set_sample_outcome(sample: &mut ImportedConversation) {
+    let has_reply = sample.messages.iter().any(|message| message.agent.is_some() && !message.note);
+    let outcome = match sample.assistant_outcome.as_str() {
+        _ if sample.resolved_at.is_none() => return,
+        "confirmed" => Outcome::Confirmed,
+        _ if has_reply => Outcome::Answered,
+        _ if sample.assignee.is_some() => Outcome::ClosedWithoutReply,
+        _ if sample.customer.is_some() => Outcome::Withdrawn,
+        _ => Outcome::Missed,
+    };
+    sample.set_outcome(outcome);
+}
+
+pub(super) async fn call_desk<R: UnaryRequest>(
+    server: &SingleServer,
+    site: &SiteId,
+    request: R,
+) -> Result<R::Answer, SingleServerError> {
+    let author = current_operator();
+    let id = author.id.as_uuid();
+    let role = author.role;
+    let name = author.name.clone();
+    let path = R::PATH;
+    let method = api_methods().into_iter().flatten().find(|method| method.grpc_path == path);
+    let call = ForwardedCall {
+        method: path.into(),
+        request: request.encode_to_vec(),
+        caller: Principal { site: site.clone(), role, id, name, is_bot: false },
+        sign_in: None,
+        author,
+        audit_action: method.and_then(|method| method.audit_action.clone()),
+        random_bytes: rand::random(),
+        timeout: std::time::Duration::from_secs(30),
+    };
+    let desk = &server.gateway_deps.desk_api;
+    let answer = desk.answer_forwarded_call(call).await?.into_result()?;
+    Ok(prost::Message::decode(answer.as_slice()).map_err(|e| ApiError::Internal(e.to_string()))?)
+}
+
+pub(super) fn build_import_request(conversations: &[ImportedConversation]) -> ImportRecordsRequest {
+    let records = conversations.iter().cloned().map(Record::Conversation);
+    ImportRecordsRequest {
+        records: records.map(|one| ImportRecord { record: Some(one) }).collect(),
+    }
+}
