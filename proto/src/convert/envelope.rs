@@ -24,7 +24,15 @@ pub fn encode_command_envelope(envelope: &CommandEnvelope) -> Bytes {
     match (&envelope.origin, &envelope.command) {
         (
             Origin::Client(principal),
-            Command::Send { client_msg_id, text, attachments, previous_message: after, seen_seq },
+            Command::Send {
+                client_msg_id,
+                text,
+                attachments,
+                previous_message: after,
+                seen_seq,
+                source: None,
+                resent_seq: None,
+            },
         ) if attachments.is_empty() && *seen_seq != Some(Seq::ZERO) => {
             let after = after.as_ref().map_or("", ClientMsgId::as_str);
             encode_message_envelope(
@@ -97,6 +105,8 @@ fn new_message_from_proto(message: &internal::NewMessage) -> Result<Command, Con
             [] => None,
             id => Some(parse_id(id, "message.previous_client_msg_id")?),
         },
+        source: None,
+        resent_seq: None,
     })
 }
 
@@ -153,7 +163,7 @@ mod tests {
                 let client_msg_id = id.clone();
                 let text = text.as_str().into();
                 let seen_seq = (number % 2 == 1).then_some(Seq::new(number));
-                Command::Send { client_msg_id, text, attachments, previous_message, seen_seq }
+                Command::Send { client_msg_id, text, attachments, previous_message, seen_seq, source: None, resent_seq: None }
             };
             let uuid = Uuid::from_u128(number.into());
             let name = text.as_str().into();

@@ -54,6 +54,11 @@ fn common_event_bodies() -> Vec<EventBody> {
                 channel: "email".into(),
                 recipients: recipients().into(),
             }),
+            source: None,
+            scheduled_seq: None,
+            resent_seq: None,
+            copied_seq: None,
+            variant: None,
         },
         EventBody::Activity(Box::new(activity)),
         EventBody::Note {
@@ -61,6 +66,8 @@ fn common_event_bodies() -> Vec<EventBody> {
             text: text.clone(),
             mentions: vec![],
             attachments: vec![],
+            translated_seq: None,
+            translation_language: None,
         },
         EventBody::Queued { queue: "sales".parse().unwrap(), reason: QueuedReason::AgentLost },
         EventBody::Offered {
@@ -117,6 +124,8 @@ fn staff_event_bodies() -> Vec<EventBody> {
             text: std::sync::Arc::clone(&text),
             mentions: vec![agent.clone(), agent.clone()],
             attachments: vec![],
+            translated_seq: None,
+            translation_language: None,
         },
         EventBody::Whisper { client_msg_id: id, text: text.clone() },
         EventBody::Transferred {

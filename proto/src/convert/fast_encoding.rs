@@ -43,10 +43,20 @@ pub fn encode_event_into(event: &Event, out: &mut BytesMut) {
             origin: None,
             delivery: None,
             intent: MessageIntent::Question,
+            source: None,
+            scheduled_seq: None,
+            resent_seq: None,
+            copied_seq: None,
+            variant: None,
         } if attachments.is_empty() => Some((MESSAGE_BODY_TAG, client_msg_id, text)),
-        EventBody::Note { client_msg_id, text, mentions, attachments }
-            if mentions.is_empty() && attachments.is_empty() =>
-        {
+        EventBody::Note {
+            client_msg_id,
+            text,
+            mentions,
+            attachments,
+            translated_seq: None,
+            translation_language: None,
+        } if mentions.is_empty() && attachments.is_empty() => {
             Some((NOTE_BODY_TAG, client_msg_id, text))
         }
         _ => None,
@@ -358,12 +368,24 @@ mod tests {
                     origin: None,
                     delivery: None,
                     intent: MessageIntent::Question,
+                    source: None,
+                    scheduled_seq: None,
+                    resent_seq: None,
+                    copied_seq: None,
+                    variant: None,
                 };
 
                 let note = |mentions| {
                     let client_msg_id = client_msg_id.clone();
                     let text = text.clone();
-                    EventBody::Note { client_msg_id, text, mentions, attachments: vec![] }
+                    EventBody::Note {
+                        client_msg_id,
+                        text,
+                        mentions,
+                        attachments: vec![],
+                        translated_seq: None,
+                        translation_language: None,
+                    }
                 };
                 [
                     message,

@@ -1,8 +1,9 @@
 //! The origin and the delivery of a message, in both directions.
 
-use super::Wire as _;
 use super::enums::WireEnum as _;
+use super::error::ConvertError;
 use super::people::verification_to_proto;
+use super::{Wire as _, read_field};
 use crate::v1;
 use frontdesk_core::conversation::{
     MessageDelivery, MessageOrigin, QUOTED_SEQ_KEY, REFERRAL_KEYS, Recipients, SenderCheck,
@@ -29,6 +30,16 @@ pub(crate) fn origin_to_proto(origin: &MessageOrigin) -> v1::MessageOrigin {
         verification: verification_to_proto(origin.sender_address().and_then(|a| a.verification())),
         may_be_robot: origin.may_be_robot,
         data: facts.to_wire(),
+        is_from_machine: origin.is_from_machine,
+        is_restored: origin.is_restored,
+        folds_new_words: origin.folds_new_words,
+        continues_conversation: origin.continues_conversation,
+        old_email_date: origin.old_email_date.to_wire(),
+        platform_time: origin.platform_time.to_wire(),
+        reply_window: origin.reply_window.to_wire(),
+        button: origin.button.to_wire(),
+        late_files: origin.late_files.to_wire(),
+        files_of_seq: origin.files_of_seq.to_wire(),
         quoted_seq,
         referral: source.map(|(_, source)| v1::MessageReferral {
             source: source.into(),
@@ -39,7 +50,9 @@ pub(crate) fn origin_to_proto(origin: &MessageOrigin) -> v1::MessageOrigin {
     }
 }
 
-pub(crate) fn origin_from_proto(mut origin: v1::MessageOrigin) -> MessageOrigin {
+pub(crate) fn origin_from_proto(
+    mut origin: v1::MessageOrigin,
+) -> Result<MessageOrigin, ConvertError> {
     origin.data.extend(origin.quoted_seq.map(|seq| (QUOTED_SEQ_KEY.to_owned(), seq.to_string())));
     if let Some(referral) = origin.referral.take()
         && let Some((kind, _)) =
@@ -50,7 +63,7 @@ pub(crate) fn origin_from_proto(mut origin: v1::MessageOrigin) -> MessageOrigin 
         origin.data.extend(facts.filter(|(_, value)| !value.is_empty()));
     }
 
-    MessageOrigin {
+    Ok(MessageOrigin {
         sender_check: SenderCheck::from_proto(origin.sender_check())
             .unwrap_or(SenderCheck::Claimed),
         channel: origin.channel.into(),
@@ -58,7 +71,17 @@ pub(crate) fn origin_from_proto(mut origin: v1::MessageOrigin) -> MessageOrigin 
         sender: origin.sender.into(),
         may_be_robot: origin.may_be_robot,
         data: origin.data.into_iter().map(|(key, value)| (key.into(), value.into())).collect(),
-    }
+        is_from_machine: origin.is_from_machine,
+        is_restored: origin.is_restored,
+        folds_new_words: origin.folds_new_words,
+        continues_conversation: origin.continues_conversation,
+        old_email_date: read_field(origin.old_email_date, "origin.old_email_date")?,
+        platform_time: read_field(origin.platform_time, "origin.platform_time")?,
+        reply_window: read_field(origin.reply_window, "origin.reply_window")?,
+        button: read_field(origin.button, "origin.button")?,
+        late_files: read_field(origin.late_files, "origin.late_files")?,
+        files_of_seq: read_field(origin.files_of_seq, "origin.files_of_seq")?,
+    })
 }
 
 pub(crate) fn delivery_to_proto(delivery: &MessageDelivery) -> v1::MessageDelivery {

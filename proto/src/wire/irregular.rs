@@ -41,7 +41,7 @@ wire_values! {
         |number| Some(intent::intent_from_proto(number.try_into().unwrap_or_default()));
     MessageOrigin as v1::MessageOrigin:
         |origin| channels::origin_to_proto(origin),
-        |origin| Some(channels::origin_from_proto(origin));
+        |origin| channels::origin_from_proto(origin).ok();
     MessageDelivery as v1::MessageDelivery:
         |delivery| channels::delivery_to_proto(delivery),
         |delivery| Some(channels::delivery_from_proto(delivery));

@@ -57,6 +57,7 @@ impl TestChats {
             sender_check,
             may_be_robot: false,
             data: Default::default(),
+            ..Default::default()
         };
         let email = ReceivedMessage {
             client_msg_id: "email".parse().unwrap(),

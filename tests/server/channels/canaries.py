@@ -18,7 +18,8 @@ ROUTES = {
 FRAMES = {kind: field for field, kind in MESSAGES["ClientFrame"].items() if kind in MESSAGES}
 # Ids, and choices among the site's settings or the values of a standard.
 NO_FREE_TEXT = re.compile(
-    r"(?!external).*_ids?|queue|language|time_zone|consent_version|scorecard|assistant_outcome"
+    r"(?!external).*_ids?|queue|(translation_)?language|time_zone|consent_version|scorecard"
+    r"|assistant_outcome"
 )
 FORMATS = {
     "email|addresses|blind_copies": "{}@mail.example",

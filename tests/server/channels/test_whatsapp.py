@@ -143,8 +143,8 @@ def test_template_is_sent_outside_the_window(connect, frontdesk):
     assert [template["name"] for template in listed] == ["numbered", "named"]
     customer = channel.new_customer(at=int(time.time()) - 2 * DAY)
     customer.wait_for_delivery(customer.reply("Late"), "waiting")
-    for index, text in enumerate(["Hi Ada, your sofa is here.", "About A7.\n\nShop"]):
-        message = {"text": text, "requestId": f"template:{index}"}
+    for text in ["Hi Ada, your sofa is here.", "About A7.\n\nShop"]:
+        message = {"text": text, "isTemplate": True}
         frontdesk.call("POST", f"{customer.path}/messages", message)
     numbered, named = [sent.raw["template"]["components"] for sent in customer.wait_for_sent(2)]
     assert numbered == [BodyText.params("your sofa", "Ada").to_dict()]

@@ -161,7 +161,7 @@ def test_stop_on_whatsapp_allows_only_replies_to_a_later_question(whatsapp, fron
     customer.wait_for_delivery(customer.reply("On its way"), "sent")
     customer.wait_for_delivery(customer.reply("Buy more", as_bot=True), "failed")
 
-    template = {"text": TEXT, "requestId": "template:1"}
+    template = {"text": TEXT, "isTemplate": True}
     seq = frontdesk.call("POST", f"{customer.path}/messages", template)["seq"]
     assert customer.wait_for_delivery(seq, "failed")["problem"] == "opted_out"
     for to in ["US.6", "+15550200006"]:

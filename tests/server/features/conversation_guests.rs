@@ -161,6 +161,7 @@ async fn mentioned_colleague_is_notified_and_may_read() {
         text: "@Bea is this deductible?".into(),
         mention_agent_ids: vec![fixture.colleague_id.clone()],
         attachment_ids: vec![],
+        ..Default::default()
     };
     let reply = fixture.agent.request_or_panic(note.clone()).await;
     assert!(fixture.agent.request_or_panic(note.clone()).await.duplicate);

@@ -64,6 +64,10 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
             conversation_id: id.clone(),
             email: "friend@customer.test".into(),
         }),
+        Request::EmailTranscript(EmailTranscript {
+            conversation_id: id.clone(),
+            email: String::new(),
+        }),
         Request::Subscribe(Subscribe { cursor: Some(cursor(&other_id)) }),
         Request::GetHistory(GetHistory { conversation_id: other_id.clone(), ..Default::default() }),
     ] {

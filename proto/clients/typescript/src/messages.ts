@@ -36,6 +36,9 @@ export function dropRemovedContent(events: ConversationEvent[], event: Conversat
     const marker = withoutPersonalMembers(old);
     for (const kind of ["message", "note", "replyScheduled", "whisper"] as const)
       if (old[kind]) marker[kind] = { clientMsgId: old[kind].clientMsgId ?? "" };
+    // The marker still says that a failed reply was sent again, or that a scheduled one has left.
+    const { source, scheduledSeq, resentSeq } = old.message ?? {};
+    if (old.message) marker.message = { ...marker.message, source, scheduledSeq, resentSeq };
     if (old.rated) marker.rated = { ...old.rated, comment: "" };
     if (old.contactProvided) marker.contactProvided = { ...old.contactProvided, text: "" };
     events[index] = marker;

@@ -9,7 +9,7 @@ use super::{
 use crate::conversations::{hashed_message_id, visitor_origin};
 use crate::files::{FileIntake, FileNeed, NewFile, StoredFiles};
 use frontdesk_core::conversation::{
-    Command, FILES_OF_KEY, MAX_ATTACHMENTS, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
+    Command, LateFile, MAX_ATTACHMENTS, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
 };
 use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::ids::{ClientMsgId, VisitorId};
@@ -20,8 +20,6 @@ use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout_at};
 
-/// In `MessageOrigin::data`: the files that are still to be fetched, as JSON.
-pub(super) const LATE_FILES_KEY: &str = "late_files";
 const LATE_FILE_TIME: Duration = Duration::from_secs(45);
 const LATE_FILE_PATIENCE: Millis = Millis::from_mins(24 * 60);
 const MAX_REFERENCE_BYTES: usize = 4_096;
@@ -62,11 +60,13 @@ impl Downloads {
         } else if !self.rejections.is_empty() {
             origin.data.insert("omissions".into(), "files_rejected".into());
         }
-        if !self.late.is_empty() {
-            origin
-                .data
-                .insert(LATE_FILES_KEY.into(), serde_json::json!(self.late).to_string().into());
-        }
+        origin.late_files = Vec::from_iter(
+            self.late.iter().cloned().map(|PlatformFile { reference, name, size }| LateFile {
+                reference,
+                name,
+                size,
+            }),
+        );
         let text = text[..text.floor_char_boundary(MAX_TEXT_BYTES)].trim().into();
         ReceivedMessage {
             client_msg_id,
@@ -182,13 +182,15 @@ impl Channel {
         let deadline = Instant::now() + LATE_FILE_TIME;
         let mut next_attempt = None;
         for (event, origin) in Vec::from_iter(history.received_messages()) {
-            let Some(json) = origin.data.get(LATE_FILES_KEY) else { continue };
             let id = hashed_message_id("files", &[origin.external_id.as_bytes()]);
-            if history.find_event(&id).is_some() {
+            if origin.late_files.is_empty() || history.find_event(&id).is_some() {
                 continue;
             }
 
-            let files: Vec<PlatformFile> = serde_json::from_str(json).unwrap_or_default();
+            let files =
+                Vec::from_iter(origin.late_files.iter().cloned().map(
+                    |LateFile { reference, name, size }| PlatformFile { reference, name, size },
+                ));
             let visitor = VisitorId::from_uuid(event.by.id);
             let conversation = event.conversation;
             let thread = SenderThread { visitor, conversation, earlier: None };
@@ -207,9 +209,8 @@ impl Channel {
                 downloads.reject_file(&file.name, "the platform does not deliver the file");
             }
 
-            let mut origin = origin.clone();
-            origin.data.retain(|key, _| &**key == "kind");
-            origin.data.insert(FILES_OF_KEY.into(), event.seq.to_string().into());
+            let origin =
+                MessageOrigin { files_of_seq: Some(event.seq), ..origin.reduced_to(&["kind"]) };
             let mut received = downloads.to_message(id, "", origin);
             received.company = self.context.find_company_facts(&self.site, visitor, None).await?;
             let command = Command::ReceiveMessage(received.into());

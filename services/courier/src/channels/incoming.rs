@@ -6,9 +6,9 @@ use super::store::SenderThread;
 use super::{IncomingMessage, Referral};
 use crate::conversations::{Arrival, hash_fields, hashed_message_id, visitor_origin};
 use frontdesk_core::conversation::{
-    BUTTON_KEY, Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_EMAIL_BYTES,
-    MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, QUOTED_SEQ_KEY, REFERRAL_KEYS,
-    ReceivedMessage, StaffOpening, StartRequest, WINDOW_KEY, WRITTEN_AT_KEY,
+    Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_EMAIL_BYTES,
+    MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, MessageSource, PressedButton,
+    QUOTED_SEQ_KEY, REFERRAL_KEYS, ReceivedMessage, SenderCheck, StaffOpening, StartRequest,
 };
 use frontdesk_core::files::file_name::changes_text_direction;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
@@ -149,13 +149,14 @@ impl Channel {
         if !message.button.is_empty() {
             let history = self.read_latest_history(thread.conversation).await?;
             if let Some(button) = history.find_button(&message.button) {
-                let pressed = format!("{} {}", button.ask_seq, button.value).into();
+                let pressed =
+                    Some(PressedButton { ask_seq: button.ask_seq, value: (*button.value).into() });
                 let last = history.received_messages().last();
                 // A double tap on the stars must not reopen the conversation.
-                if last.is_some_and(|(_, last)| last.data.get(BUTTON_KEY) == Some(&pressed)) {
+                if last.is_some_and(|(_, last)| last.button == pressed) {
                     return Ok(());
                 }
-                origin.data.insert(BUTTON_KEY.into(), pressed);
+                origin.button = pressed;
                 message.text = button.label;
             }
         } else if !message.quoted_id.is_empty() {
@@ -205,22 +206,17 @@ impl Channel {
     }
 
     fn describe_origin(&self, message: &IncomingMessage) -> MessageOrigin {
-        let time =
-            message.sent_at.map(|at| (WRITTEN_AT_KEY.into(), at.as_millis().to_string().into()));
         let limits = self.adapter.limits(&self.setup());
-        let window = limits.window_for_people.or(limits.window);
+        let referral = message.referral.as_deref().into_iter().flat_map(describe_referral);
         MessageOrigin {
             channel: self.config.name.as_str().into(),
             external_id: message.id.as_str().into(),
             sender: message.sender.as_str().into(),
             sender_check: self.sender_check(),
-            may_be_robot: false,
-            data: time
-                .into_iter()
-                .chain(window.map(|time| (WINDOW_KEY.into(), time.get().to_string().into())))
-                .chain([("kind".into(), self.config.kind.as_str().into())])
-                .chain(message.referral.as_deref().into_iter().flat_map(describe_referral))
-                .collect(),
+            data: referral.chain([("kind".into(), self.config.kind.as_str().into())]).collect(),
+            platform_time: message.sent_at,
+            reply_window: limits.window_for_people.or(limits.window),
+            ..Default::default()
         }
     }
 
@@ -274,6 +270,7 @@ impl Channel {
                     start,
                     attachments: vec![],
                     recipient: None,
+                    source: Some(MessageSource::Echo),
                 }
                 .into(),
             );
@@ -282,9 +279,15 @@ impl Channel {
             self.record_address(thread, &echo.sender).await?;
         }
 
-        let previous_message = None;
-        let seen_seq = None;
-        let send = Command::Send { client_msg_id, text, attachments, previous_message, seen_seq };
+        let send = Command::Send {
+            client_msg_id,
+            text,
+            attachments,
+            previous_message: None,
+            seen_seq: None,
+            source: Some(MessageSource::Echo),
+            resent_seq: None,
+        };
         self.context
             .append_message(thread.conversation, Origin::Client(app), send, &files.stored)
             .await

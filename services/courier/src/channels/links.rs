@@ -6,7 +6,7 @@ use crate::CourierContext;
 use crate::conversations::{hashed_message_id, record_activity};
 use crate::follow::EventBatch;
 use frontdesk_core::addresses::ClaimedAddress;
-use frontdesk_core::conversation::email_facts::{COLLEAGUE, MACHINE, SUBJECT};
+use frontdesk_core::conversation::email_facts::{COLLEAGUE, SUBJECT};
 use frontdesk_core::conversation::{
     Activity, Command, CommandOutcome, ConversationSummary, Disclosure, EventBody, SenderCheck,
 };
@@ -191,7 +191,7 @@ pub(crate) async fn use_received_codes(
         let is_from_visitor = origin.sender_check == SenderCheck::Verified
             && !batch.summary.reader_history.was_redirected
             && !origin.data.contains_key(COLLEAGUE)
-            && !origin.data.contains_key(MACHINE);
+            && !origin.is_from_machine;
         let used = match find_own_code(origin.fact(SUBJECT), text) {
             Some(code) if is_from_visitor => {
                 use_customer_code(context, &batch.site.id, code, visitor).await

@@ -295,7 +295,7 @@ impl Subscriber for ChannelSubscriber {
         let brings_work = |event: &Event| match &event.body {
             EventBody::Message { delivery: Some(way), .. } => *way.channel == **name,
             EventBody::Message { origin: Some(origin), .. } => {
-                *origin.channel == **name && origin.data.contains_key(LATE_FILES_KEY)
+                *origin.channel == **name && !origin.late_files.is_empty()
             }
             _ => false,
         };

@@ -6,13 +6,11 @@ use super::channel::Channel;
 use super::outgoing::choose_template;
 use super::store::SenderThread;
 use crate::conversations::visitor_origin;
-use frontdesk_core::conversation::{Command, ConversationPhase, StaffOpening};
+use frontdesk_core::conversation::{Command, ConversationPhase, StaffOpening, MessageSource};
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::problem;
-use frontdesk_desk_core::channels::{
-    CHANNEL_PATIENCE, TEMPLATE_PREFIX, comparable_address, parse_phone_number,
-};
+use frontdesk_desk_core::channels::{CHANNEL_PATIENCE, comparable_address, parse_phone_number};
 use frontdesk_desk_core::customers::CustomerFacts;
 use frontdesk_rpc::ApiError;
 
@@ -81,7 +79,7 @@ impl Channel {
         let rejection = || ApiError::InvalidValue(problem::needs_template().into());
         let templates = self.list_templates().await;
         let templates = templates.map_err(|error| ApiError::InvalidState(error.to_string()))?;
-        let (id, text) = opening.start.first_message.as_mut().ok_or_else(rejection)?;
+        let (_, text) = opening.start.first_message.as_ref().ok_or_else(rejection)?;
         let Ok(PartContent::Template { parameters, .. }) = choose_template(templates, text) else {
             return Err(rejection());
         };
@@ -90,7 +88,7 @@ impl Channel {
         if has_gap || !opening.attachments.is_empty() {
             return Err(rejection());
         }
-        *id = format!("{TEMPLATE_PREFIX}first").parse().expect("two words are a valid id");
+        opening.source = Some(MessageSource::Template);
         Ok(())
     }
 

@@ -128,6 +128,7 @@ async fn start_conversation(
                 sender_check: SenderCheck::Unverified,
                 may_be_robot: false,
                 data: BTreeMap::new(),
+                ..Default::default()
             },
             start: Some(start),
             contact: address.map(to_contact),
@@ -141,6 +142,7 @@ async fn start_conversation(
             start,
             attachments,
             recipient: None,
+            source: None,
         }))
     };
 
@@ -185,6 +187,7 @@ async fn write_in_messenger(
         start,
         attachments: take_draft_files(call, conversation, &request.attachment_ids).await?,
         recipient: Some(to),
+        source: None,
     };
     let started = call.courier.channels.write_first(call.site(), conversation, name, opening).await;
     if started.as_ref().is_err_and(|error| !error.is_retryable()) {

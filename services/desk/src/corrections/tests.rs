@@ -6,7 +6,7 @@ use crate::test_api::TestApi;
 use frontdesk_core::conversation::{DeliveryAttempt, DeliveryContent, DeliveryState};
 use frontdesk_core::conversation::{
     DeliveryOutcome, DeliveryReport, DeliveryResult, EventBody, LinkedSummaries,
-    OPENING_MESSAGE_SEQ, RESEND_MARK, SenderCheck, SnoozeRequest, WakesOn,
+    OPENING_MESSAGE_SEQ, SenderCheck, SnoozeRequest, WakesOn,
 };
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
@@ -187,12 +187,17 @@ async fn removal_reaches_a_forward_that_was_sent_again_twice() {
     let agent = Origin::Client(test_principal(UserRole::Agent, Uuid::now_v7()));
     let mut last = OPENING_MESSAGE_SEQ;
     for _ in 0..2 {
-        let again = format!("{RESEND_MARK}{}", last.get()).parse().unwrap();
+        let again = Command::Send {
+            client_msg_id: format!("again:{last}").parse().unwrap(),
+            text: "Where?".into(),
+            attachments: Vec::new(),
+            previous_message: None,
+            seen_seq: None,
+            source: None,
+            resent_seq: Some(last),
+        };
         last = api.chats.role.summary(side).head_seq.next();
-        api.chats
-            .role
-            .apply_command(side, &agent, &Command::send_text(again, "Where?".into()))
-            .unwrap();
+        api.chats.role.apply_command(side, &agent, &again).unwrap();
     }
 
     let seq = OPENING_MESSAGE_SEQ.get();

@@ -3,9 +3,7 @@
 
 use super::service::VisitorDataService;
 use crate::error::DeskError;
-use frontdesk_core::conversation::{
-    ConversationSummary, Event, EventBody, LinkKind, copy_message_id,
-};
+use frontdesk_core::conversation::{ConversationSummary, Event, EventBody, LinkKind};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::convert::event_from_proto;
@@ -52,7 +50,8 @@ impl VisitorDataService {
     }
 }
 
+/// The message of a forward names no single original, because it quotes all that its link lists.
 fn may_be_copy_of(event: &Event, original: Option<Seq>) -> bool {
-    let EventBody::Message { client_msg_id: id, .. } = &event.body else { return false };
-    original.is_none_or(|seq| [seq, Seq::ZERO].map(copy_message_id).contains(id))
+    let EventBody::Message { copied_seq, .. } = event.body else { return false };
+    original.zip(copied_seq).is_none_or(|(original, copied)| original == copied)
 }

@@ -142,7 +142,7 @@ impl VisitorDataService {
         self.sessions.erase_removed_message(conversation, seq).await
     }
 
-    /// A reply that was scheduled has its text in an earlier event too. Its marker keeps the id.
+    /// A reply that was scheduled has its text in an earlier event too. Its marker still names it.
     async fn erase_scheduled_original(&self, id: ConversationId, seq: Seq) -> Result<(), ApiError> {
         let after = Seq::new(seq.get().saturating_sub(1));
         let page = self.sessions.scan_event_page(id, Audience::Internal, after).await?;
@@ -154,27 +154,25 @@ impl VisitorDataService {
         }
     }
 
-    /// These are the note with the original of a translated reply, the events that name the message
-    /// as their source, and the replies that have sent it again.
+    /// These are the events that name the message as their source, such as the note with the original
+    /// of a translated reply. A reply that has sent it again has files and copies of its own.
     async fn erase_later_copies(
         &self,
         site: &SiteId,
         id: ConversationId,
         seq: Seq,
     ) -> Result<(), ApiError> {
-        let prefix = format!("original:{}:", seq.get());
         let mut next_page = Some(seq);
         while let Some(after) = next_page {
             let page = self.sessions.scan_event_page(id, Audience::Internal, after).await?;
             for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
-                let is_copy = match &event.body {
-                    EventBody::Note { client_msg_id: id, .. } => id.as_str().starts_with(&prefix),
-                    body => body.copy_of() == Some(&seq),
-                };
-                if is_copy {
-                    self.erase_event(id, event.seq, event.body.audience()).await?;
-                } else if event.resent_seq() == Some(seq) {
+                if event.body.copy_of() != Some(&seq) {
+                    continue;
+                }
+                if matches!(event.body, EventBody::Message { .. }) {
                     self.remove_resent_reply(site.clone(), id, event.seq).await?;
+                } else {
+                    self.erase_event(id, event.seq, event.body.audience()).await?;
                 }
             }
             next_page = page.next_page;

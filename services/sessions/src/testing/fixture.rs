@@ -209,6 +209,8 @@ pub(crate) fn note_command(key: &str) -> Command {
         text: "psst".into(),
         mentions: vec![],
         attachments: vec![],
+        translated_seq: None,
+        translation_language: None,
     }
 }
 

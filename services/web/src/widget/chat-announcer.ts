@@ -62,7 +62,7 @@ export class ChatAnnouncer {
     if (!message) return;
     const isOwn = by?.kind === "PARTICIPANT_KIND_VISITOR";
     const from = isOwn ? "visitor" : by?.kind === "PARTICIPANT_KIND_SYSTEM" ? "system" : "agent";
-    void host.visits?.then((visits) => visits?.goals.noteMessage(from, message.clientMsgId));
+    void host.visits?.then((visits) => visits?.goals.noteMessage(from, message.variant));
     host.emit("message", {
       conversationId,
       from,

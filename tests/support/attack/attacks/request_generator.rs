@@ -94,9 +94,11 @@ impl RequestGenerator {
         let own_chat = is_start.then(|| std::mem::replace(&mut self.chat, new_uuid()));
         for field in message.fields() {
             // Protobuf keeps the last alternative on the wire. A sensible file id or earlier
-            // message is unknown here, and would make nearly every message fail.
+            // message is unknown here, and would make nearly every message fail. So would a visitor's
+            // template.
             let is_optional = field.containing_oneof().is_some()
-                || ["attachment_ids", "previous_client_msg_id"].contains(&field.name());
+                || ["attachment_ids", "previous_client_msg_id", "is_template"]
+                    .contains(&field.name());
             let is_present = match (is_optional, &mut self.long_line) {
                 (false, _) => !self.is_odd(),
                 (true, None) => self.random.random_bool(self.odd_share * 3.0),

@@ -10,12 +10,11 @@ use crate::conversations::{Arrival, visitor_origin};
 use crate::email::EMAIL_CHANNEL;
 use crate::files::{FileIntake, FileNeed, NewFile, store_file};
 use frontdesk_core::conversation::email_facts::{
-    CC, COLLEAGUE, FOLDED, FOLDS_NEW_WORDS, HTML, INLINE_PICTURES, MACHINE, ORIGINAL, RESTORED,
-    SENT_AT, SENT_BY, SUBJECT, TO,
+    CC, COLLEAGUE, FOLDED, HTML, INLINE_PICTURES, ORIGINAL, SENT_BY, SUBJECT, TO,
 };
 use frontdesk_core::conversation::{
-    CONTINUES_CONVERSATION, Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES,
-    MAX_UNANSWERED_MESSAGES, MessageOrigin, ReceivedMessage, StartRequest,
+    Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES, MAX_UNANSWERED_MESSAGES,
+    MessageOrigin, ReceivedMessage, StartRequest,
 };
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
@@ -84,12 +83,12 @@ impl EmailReceiver {
         if let (Some(start), Some(claimed)) = (&mut received.start, claimed) {
             (start.queue, start.language) = (claimed.queue.clone(), claimed.language.clone());
             start.is_queue_named = true;
-            received.origin.data.insert(CONTINUES_CONVERSATION.into(), "true".into());
+            received.origin.continues_conversation = true;
         }
         if let Some(summary) = &existing
             && self.folds_new_words(personal, summary).await?
         {
-            received.origin.data.insert(FOLDS_NEW_WORDS.into(), "true".into());
+            received.origin.folds_new_words = true;
         }
 
         received.attachments = files.to_attachments();
@@ -206,10 +205,7 @@ fn build_received_message(
         (FOLDED, cut_to_bytes(folded, MAX_TEXT_BYTES.saturating_sub(text.len()))),
         (TO, addressed.map_or("", |incoming| incoming.address.as_str())),
         (CC, &join_addresses(email.other_recipients(site))),
-        (SENT_AT, &old_date.map(|date| date.as_millis().to_string()).unwrap_or_default()),
         (SENT_BY, email.sent_by.as_deref().unwrap_or_default()),
-        (MACHINE, if is_machine { "true" } else { "" }),
-        (RESTORED, if email.restored_id.is_some() { "true" } else { "" }),
         ("omissions", &omissions),
     ];
 
@@ -226,6 +222,10 @@ fn build_received_message(
             sender_check: personal.sender.check,
             may_be_robot: is_machine || old_date.is_some(),
             data: data.map(|(key, value)| (key.into(), value.into())).collect(),
+            is_from_machine: is_machine,
+            is_restored: email.restored_id.is_some(),
+            old_email_date: old_date,
+            ..Default::default()
         },
         start: None,
         company: None,

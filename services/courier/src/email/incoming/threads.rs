@@ -24,7 +24,8 @@
 //! - We cannot know how another system has checked its senders, so an unchecked email may continue
 //!   an imported conversation with a weak reference.
 //!
-//! Any other email starts a new conversation.
+//! Any other email starts a new conversation without a link. The staff sees linked conversations as
+//! one thread, so a forger could otherwise put "Send it to my new address" between Ada's own emails.
 
 use frontdesk_core::conversation::{ConversationSummary, MAX_UNANSWERED_MESSAGES, SenderCheck};
 use frontdesk_core::ids::{ConversationId, VisitorId};
@@ -169,6 +170,17 @@ mod tests {
     fn owner_needs_a_signed_id_to_continue_a_planted_conversation() {
         assert_eq!(may_continue(Unverified, Relayed), [true, false]);
         assert_eq!(may_continue(Verified, Unverified), [true, false]);
+    }
+
+    #[test]
+    fn forged_email_shares_no_thread_with_the_owners_verified_one() {
+        let visitor = VisitorId::from_uuid(Uuid::nil());
+
+        for (check, of_conversation) in [(Unverified, Verified), (Verified, Unverified)] {
+            let sender = EmailSender { address: "ada@x", check, visitor };
+            let cited = conversation_of_ada(of_conversation, false);
+            assert!(!sender.needs_linked_conversation(&cited), "{check:?}");
+        }
     }
 
     #[test]

@@ -54,6 +54,11 @@ impl EmailedChat {
             origin: None,
             intent: Default::default(),
             delivery: self.delivery.clone(),
+            source: None,
+            scheduled_seq: None,
+            resent_seq: None,
+            copied_seq: None,
+            variant: None,
         };
         self.append_event(author, message, secs)
     }
@@ -111,7 +116,14 @@ fn unread_answers_of_ten_minutes_become_one_email_without_notes() {
     let text = "psst".into();
     chat.append_event(
         Agent,
-        EventBody::Note { client_msg_id, text, mentions: vec![], attachments: vec![] },
+        EventBody::Note {
+            client_msg_id,
+            text,
+            mentions: vec![],
+            attachments: vec![],
+            translated_seq: None,
+            translation_language: None,
+        },
         210,
     );
     let second = chat.write_at(Agent, 800);

@@ -159,6 +159,8 @@ async fn interrupted_removal_of_a_message_is_resumed() {
         attachments,
         previous_message: None,
         seen_seq: None,
+        source: None,
+        resent_seq: None,
     };
     fixture.sessions.apply_visitor_command(id, visitor, &send);
 

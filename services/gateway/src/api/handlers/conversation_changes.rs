@@ -11,7 +11,7 @@ use crate::live::requests::guests::notify_mentioned_agents;
 use crate::live::requests::message_files::MessageFiles;
 use frontdesk_core::conversation::{
     Attachment, Command, CommandEnvelope, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES,
-    RESEND_MARK, check_subject,
+    MessageSource, check_subject,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
@@ -19,7 +19,6 @@ use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::problem;
 use frontdesk_desk_core::audit::AuditAction;
-use frontdesk_desk_core::channels::TEMPLATE_PREFIX;
 use frontdesk_proto::client_errors::error_to_client_error;
 use frontdesk_proto::convert::{
     field_values_from_proto, snooze_request_from_proto, timestamp_to_proto,
@@ -189,6 +188,14 @@ pub(super) async fn create_message(
     call: &Call,
     request: v1::CreateMessageRequest,
 ) -> Result<v1::Sent, ApiError> {
+    send_reply(call, request, None).await
+}
+
+async fn send_reply(
+    call: &Call,
+    request: v1::CreateMessageRequest,
+    resent_seq: Option<Seq>,
+) -> Result<v1::Sent, ApiError> {
     let id = request.conversation_id.parse()?;
     let client_msg_id = message_id(&request.request_id)?;
     let summary = call.as_editor().load_summary_of_site(id).await?;
@@ -200,12 +207,15 @@ pub(super) async fn create_message(
 
     let text = request.text.into();
     let seen_seq = (request.seen_seq != 0).then_some(Seq::new(request.seen_seq));
+    let source = request.is_template.then_some(MessageSource::Template);
     let command = move |attachments| Command::Send {
         client_msg_id,
         text,
         attachments,
         previous_message: None,
         seen_seq,
+        source,
+        resent_seq,
     };
     submit_with_files(call, id, &request.attachment_ids, command).await
 }
@@ -239,15 +249,16 @@ async fn resend_message(
         return Err(ApiError::NotFound("message".into()));
     };
 
-    let kind = if reply.client_msg_id.starts_with(TEMPLATE_PREFIX) { TEMPLATE_PREFIX } else { "" };
     let request = v1::CreateMessageRequest {
         conversation_id,
+        is_template: reply.source() == v1::MessageSource::Template,
         text: reply.text,
         attachment_ids: reply.attachments.into_iter().map(|file| file.id).collect(),
         seen_seq: 0,
-        request_id: format!("{kind}{RESEND_MARK}{seq}"),
+        // Every agent gets the same id, so the reply leaves once even if two of them ask.
+        request_id: format!("again:{seq}"),
     };
-    create_message(&call, request).await
+    send_reply(&call, request, Some(Seq::new(seq))).await
 }
 
 async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::Sent, ApiError> {
@@ -261,6 +272,8 @@ async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::S
         text,
         mentions: mentions.clone(),
         attachments,
+        translated_seq: None,
+        translation_language: None,
     };
     let sent = submit_with_files(&call, id, &request.attachment_ids, note).await?;
     check_repetition(&call, &sent, Audience::Internal, &request.text, &request.attachment_ids)

@@ -136,6 +136,7 @@ async fn mentioned_and_invited_agents_are_notified() {
         text: "ü".repeat(200),
         mention_agent_ids: vec![test_supervisor_id().to_string()],
         attachment_ids: vec![],
+        ..Default::default()
     };
     assert!(matches!(chat.agent.send_and_wait(Request::AddNote(note)).await, Frame::Sent(_)));
     let mention = chat.supervisor.wait_for(|frame| matches!(frame, Frame::Mention(_))).await;

@@ -12,7 +12,8 @@ use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::frames::codec::history_event_to_push;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    Attachment, Command, ConversationPhase, ECHO_PREFIX, SCHEDULED_PREFIX,
+    Attachment, Command, CommandEnvelope, CommandOutcome, ConversationPhase, MessageSource,
+    SCHEDULED_PREFIX,
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::UserRole;
@@ -74,14 +75,15 @@ pub(crate) fn submit_message(
         attachments,
         seen_seq: (send.seen_seq != 0).then_some(Seq::new(send.seen_seq)),
         previous_message: previous_message.map(str::parse).transpose()?,
+        source: send.is_template.then_some(MessageSource::Template),
+        resent_seq: None,
     };
     Ok(PendingMessage::submit_message_command(client, conversation, client_msg_id, command, trace))
 }
 
-/// Only the server may mark a reply as an echo, which a messenger never gets, or as a scheduled one.
+/// The server looks up echoes and scheduled replies by their ids, so a client must not take one.
 pub(crate) fn parse_reply_id(field: &str, id: &str) -> Result<ClientMsgId, ApiError> {
-    if let Some(prefix) = [ECHO_PREFIX, SCHEDULED_PREFIX].into_iter().find(|it| id.starts_with(*it))
-    {
+    if let Some(prefix) = ["echo:", SCHEDULED_PREFIX].into_iter().find(|it| id.starts_with(*it)) {
         return Err(ApiError::invalid_field(field, format!("must not begin with {prefix}")));
     }
     id.parse::<ClientMsgId>().map_err(|error| ApiError::invalid_field(field, error))

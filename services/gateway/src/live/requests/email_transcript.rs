@@ -4,7 +4,6 @@
 use super::conversation_editor::ConversationEditor;
 use super::execution::{RequestAnswer, RequestExecution, RequestResult};
 use super::submission::submit_command_envelope;
-use crate::identity::session_basis::link_of_claim_error;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::client::ConnectedClient;
 use frontdesk_core::conversation::{CommandEnvelope, Event};
@@ -49,10 +48,6 @@ async fn submit_transcript_request(
     // The address is personal data, so only the conversation's event has it.
     let own_address = summary.email_address.as_deref().unwrap_or_default();
     let is_other = !email.is_empty() && !email.eq_ignore_ascii_case(own_address);
-    if is_other && client.basis.is_link_of_claim() {
-        return Err(link_of_claim_error());
-    }
-
     let details = json!({ "request": earlier.len() + 1, "to_other_address": is_other });
     let editor = ConversationEditor::of_client(client);
     editor.audit_change(&summary, AuditAction::EMAIL_TRANSCRIPT, details).await?;

@@ -97,6 +97,8 @@ pub(super) fn add_private_note(client: &Arc<ConnectedClient>, r: v1::AddNote) ->
     let id: ConversationId = r.conversation_id.parse()?;
     let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
     let text: Arc<str> = r.text.into();
+    let translated_seq = r.translated_seq.map(Seq::new);
+    let translation_language = r.translation_language.map(Arc::from);
     let is_plain = r.mention_agent_ids.is_empty() && r.attachment_ids.is_empty();
     if is_plain && client.require_supervisor().is_err() {
         let note = Command::Note {
@@ -104,6 +106,8 @@ pub(super) fn add_private_note(client: &Arc<ConnectedClient>, r: v1::AddNote) ->
             text,
             mentions: vec![],
             attachments: vec![],
+            translated_seq,
+            translation_language,
         };
         return Ok(RequestExecution::Concurrent(submit_for_sent(client, id, client_msg_id, note)));
     }
@@ -126,6 +130,8 @@ pub(super) fn add_private_note(client: &Arc<ConnectedClient>, r: v1::AddNote) ->
             text: text.clone(),
             mentions: mentions.clone(),
             attachments,
+            translated_seq,
+            translation_language,
         };
         let answer = submit_for_sent(&client, id, client_msg_id, note);
         let finish = move |answer: RequestAnswer| async move {

@@ -65,7 +65,7 @@ fn check_link_allows(scope: ConversationScope, request: &Request) -> Result<(), 
 }
 
 /// A new kind of request is rejected until it is listed here. The handlers check the kind of an
-/// answered question, and a transcript's recipient.
+/// answered question.
 fn is_harmless_in_claim(request: &Request) -> bool {
     match request {
         Request::Rate(rating) => rating.comment.is_empty(),
@@ -74,8 +74,7 @@ fn is_harmless_in_claim(request: &Request) -> bool {
         | Request::Pong(_)
         | Request::Subscribe(_)
         | Request::Unsubscribe(_)
-        | Request::GetHistory(_)
-        | Request::EmailTranscript(_) => true,
+        | Request::GetHistory(_) => true,
         _ => false,
     }
 }

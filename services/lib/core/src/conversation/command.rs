@@ -56,7 +56,15 @@ impl Command {
 
     pub fn send_text(client_msg_id: ClientMsgId, text: Arc<str>) -> Self {
         let attachments = Vec::new();
-        Self::Send { client_msg_id, text, attachments, previous_message: None, seen_seq: None }
+        Self::Send {
+            client_msg_id,
+            text,
+            attachments,
+            previous_message: None,
+            seen_seq: None,
+            source: None,
+            resent_seq: None,
+        }
     }
 
     /// For the parent of a side conversation. The answer is the message `seq` of `conversation_id`.

@@ -4,10 +4,9 @@
 //! together with each event's audience and erasure. This file adds the questions that several parts
 //! ask about an event.
 
-use super::values::email_facts::SENT_AT;
 use crate::conversation::values::{
-    AskedQuestion, AssistantOutcome, CommandError, DeliveryAttempt, DeliveryOutcome, ECHO_PREFIX,
-    FiredRule, MessageIntent, QuestionPart,
+    AskedQuestion, AssistantOutcome, CommandError, DeliveryAttempt, DeliveryOutcome, FiredRule,
+    MessageIntent, MessageSource, QuestionPart,
 };
 use crate::email_address::EmailAddress;
 use crate::ids::{ClientMsgId, ConversationId, Seq};
@@ -35,18 +34,6 @@ mod generated {
 
     include!(concat!(env!("OUT_DIR"), "/events.rs"));
 }
-
-/// In the client message id of a reply that is sent again, before the `seq` of the original.
-pub const RESEND_MARK: &str = "again:";
-
-/// The id of a message that was scheduled is this and the `seq` of its `ReplyScheduled`.
-pub const SCHEDULED_PREFIX: &str = "scheduled:";
-
-/// The id of a rule's message is this and the position of its event, so no other message has it.
-pub(crate) const RULE_MESSAGE_PREFIX: &str = "rule-";
-
-/// Ends the id of the message.
-pub(crate) const CLOSED_NOTICE_SUFFIX: &str = ":closed";
 
 /// An automatic message that leaves within this time has not been held up.
 const PROMPT_DELIVERY: Millis = Millis::from_mins(1);
@@ -125,10 +112,7 @@ impl Event {
         let mut body = self.clone().with_content_erased().body;
         match (&mut body, self.body) {
             (EventBody::Message { origin, .. }, EventBody::Message { origin: old, .. }) => {
-                *origin = old;
-                if let Some(origin) = origin {
-                    origin.data.clear();
-                }
+                *origin = old.map(|old| Box::new(old.reduced_to(&[])));
             }
             (EventBody::ContactProvided(contact), EventBody::ContactProvided(old)) => {
                 (contact.email, contact.phone) = (old.email, old.phone);
@@ -140,24 +124,13 @@ impl Event {
 
     /// The `ReplyScheduled` from which this message was made.
     pub fn scheduled_seq(&self) -> Option<Seq> {
-        let EventBody::Message { client_msg_id, .. } = &self.body else { return None };
-        let number = client_msg_id.as_str().strip_prefix(SCHEDULED_PREFIX)?;
-        self.by.agent_id().and(number.parse().ok().map(Seq::new))
-    }
-
-    /// The reply that "Send again" has copied into this message. Its marker keeps the id.
-    pub fn resent_seq(&self) -> Option<Seq> {
-        let EventBody::Message { client_msg_id, .. } = &self.body else { return None };
-        let (_, number) = client_msg_id.as_str().split_once(RESEND_MARK)?;
-        self.by.agent_id().and(number.parse().ok().map(Seq::new))
+        let EventBody::Message { scheduled_seq, .. } = self.body else { return None };
+        scheduled_seq
     }
 
     /// Whether this is the message that tells the customer that the desk is closed.
     pub fn is_closed_notice(&self) -> bool {
-        self.by.kind == ParticipantKind::System
-            && self.body.client_msg_id().is_some_and(|id| {
-                id.as_str().ends_with(CLOSED_NOTICE_SUFFIX) && is_rule_message_id(id, self.seq)
-            })
+        self.body.message_source() == Some(MessageSource::ClosedNotice)
     }
 
     /// Whether this automatic message was held up, and `events` have made it wrong meanwhile. The
@@ -192,7 +165,30 @@ impl EventBody {
             origin: None,
             delivery: None,
             intent,
+            source: None,
+            scheduled_seq: None,
+            resent_seq: None,
+            copied_seq: None,
+            variant: None,
         }
+    }
+
+    pub fn message_source(&self) -> Option<MessageSource> {
+        let Self::Message { source, .. } = self else { return None };
+        *source
+    }
+
+    /// Changes only a message.
+    pub(crate) fn with_source(mut self, new: Option<MessageSource>) -> Self {
+        if let Self::Message { source, .. } = &mut self {
+            *source = new;
+        }
+        self
+    }
+
+    /// Whether a rule, a macro, the assistant or the opening hours have written this message.
+    pub(crate) fn is_automatic_message(&self) -> bool {
+        matches!(self.message_source(), Some(MessageSource::Rule | MessageSource::ClosedNotice))
     }
 
     /// Empty unless this is a received message with this key.
@@ -202,7 +198,7 @@ impl EventBody {
     }
 
     pub(crate) fn is_old_email(&self) -> bool {
-        !self.origin_fact(SENT_AT).is_empty()
+        matches!(self, Self::Message { origin: Some(origin), .. } if origin.old_email_date.is_some())
     }
 
     pub fn asked_question(&self) -> Option<&AskedQuestion> {
@@ -229,8 +225,7 @@ impl EventBody {
 
     /// Whether the courier must carry this message. An echo has come from the messenger.
     pub fn needs_delivery(&self) -> bool {
-        let Self::Message { client_msg_id, delivery: Some(_), .. } = self else { return false };
-        !client_msg_id.as_str().starts_with(ECHO_PREFIX)
+        matches!(self, Self::Message { delivery: Some(_), source, .. } if *source != Some(MessageSource::Echo))
     }
 
     pub fn reports_undelivered_reply(&self) -> bool {
@@ -301,12 +296,6 @@ impl FiredRule {
     pub(crate) fn into_event(self) -> EventBody {
         EventBody::RuleFired(Box::new(self))
     }
-}
-
-pub(crate) fn is_rule_message_id(id: &ClientMsgId, seq: Seq) -> bool {
-    let rest = id.as_str().strip_prefix(RULE_MESSAGE_PREFIX);
-    rest.and_then(|rest| rest.split(':').next())
-        .is_some_and(|number| number.parse() == Ok(seq.get()))
 }
 
 /// The answer to a survey that no message has asked.

@@ -45,9 +45,9 @@ pub use crate::protocol_limits::*;
 pub use command::{AppliedCommand, Command, CommandEnvelope, CommandOutcome};
 pub use decisions::automation::count_chats_up_to;
 pub use decisions::permissions::COLLABORATOR_REJECTION;
-pub use event::{Event, EventBody, RESEND_MARK, SCHEDULED_PREFIX};
+pub use event::{Event, EventBody};
 pub use groups::LinkedSummaries;
-pub use openings::copies::{copy_message_id, quote_for_forward};
+pub use openings::copies::quote_for_forward;
 pub use openings::import::{
     IMPORTED_MESSAGE_PREFIX, MAX_IMPORTED_MESSAGES, MAX_IMPORTS_PER_REQUEST,
 };
@@ -65,8 +65,8 @@ pub use parts::readers::ReaderHistory;
 pub use parts::request::{
     AutomationHold, AutomationStep, Exchange, Request, RequestClocks, RequestParts, Turn,
 };
+pub use parts::scheduled_replies::SCHEDULED_PREFIX;
 pub use reactions::action_texts::ActionLinkTexts;
-pub use reactions::assistant::CONTINUES_CONVERSATION;
 pub use state::Conversation;
 pub use summary::disclosure::{Disclosure, VerifiedCustomer};
 pub use summary::fields::{ConversationSummary, TicketState};
@@ -77,17 +77,17 @@ pub use values::{
     AcceptedInvitation, ActionCustomer, ActionEnd, ActionField, ActionFieldContent, ActionKind,
     ActionOutcome, ActionProposal, ActionReport, ActionStage, Activity, AddressCorrection,
     AfterAction, ArgumentSchema, AskedQuestion, AssignRequest, AssistantOutcome, AssistantReply,
-    AssistantReplyFacts, Attachment, BUTTON_KEY, CONFIRMATION_QUESTION, CitedArticle, CommandError,
+    AssistantReplyFacts, Attachment, CONFIRMATION_QUESTION, CitedArticle, CommandError,
     CompanyFacts, Consent, ContactDetails, ConversationHistory, CopiedMessage, CustomerSignIn,
     DeliveryAttempt, DeliveryContent, DeliveryOutcome, DeliveryReport, DeliveryResult,
-    DeliveryState, ECHO_PREFIX, EMAIL_ATTRIBUTE, EndedAction, ErasedReason, FILES_OF_KEY,
-    FiredRule, GroupStep, HistoricMessage, ImportRun, LinkKind, LinkedConversation, LinkedOpening,
-    MAX_COPIES, MessageDelivery, MessageIntent, MessageOrigin, MessengerPart, ModelStepRecord,
+    DeliveryState, EMAIL_ATTRIBUTE, EndedAction, ErasedReason, FiredRule, GroupStep,
+    HistoricMessage, ImportRun, LateFile, LinkKind, LinkedConversation, LinkedOpening, MAX_COPIES,
+    MessageDelivery, MessageIntent, MessageOrigin, MessageSource, MessengerPart, ModelStepRecord,
     NewLink, OPENING_MESSAGE_SEQ, OfferOutcome, OfferedChoice, Outcome, PendingAction,
-    QUOTED_SEQ_KEY, QuestionPart, QueuedReason, REFERRAL_KEYS, RaisedAlarm, ReceivedMessage,
-    Recipients, ReleasedReason, ReplyContent, SENDING_PATIENCE, SUBJECT_ATTRIBUTE, ScheduledReply,
-    SendTime, SignedCustomer, SnoozeRequest, StaffOpening, StartRequest, TransferTarget,
-    UnassignedReason, UnservedAction, UnservedReason, VisitedPages, WINDOW_KEY, WRITTEN_AT_KEY,
+    PressedButton, QUOTED_SEQ_KEY, QuestionPart, QueuedReason, REFERRAL_KEYS, RaisedAlarm,
+    ReceivedMessage, Recipients, ReleasedReason, ReplyContent, RuleVariant, SENDING_PATIENCE,
+    SUBJECT_ATTRIBUTE, ScheduledReply, SendTime, SignedCustomer, SnoozeRequest, StaffOpening,
+    StartRequest, TransferTarget, UnassignedReason, UnservedAction, UnservedReason, VisitedPages,
     WakeReason, WakesOn, check_subject, clean_visitor_name, email_facts, is_messenger,
     is_reserved_attribute, is_valid_channel_name,
 };

@@ -81,7 +81,7 @@ impl Conversation {
         if !matches!(event.body, EventBody::Activity(_)) {
             self.apply_event_to_parts(event);
         }
-        self.head.apply_event(event, self.readers.visitor().id);
+        self.head.apply_event(event);
     }
 
     /// Each part sees those above it after the event. The lifecycle comes last, because the others

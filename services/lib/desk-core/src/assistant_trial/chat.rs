@@ -99,6 +99,8 @@ impl TrialChat {
                 attachments: Vec::new(),
                 previous_message: None,
                 seen_seq: None,
+                source: None,
+                resent_seq: None,
             },
         };
 

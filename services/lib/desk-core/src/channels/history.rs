@@ -3,7 +3,7 @@
 use super::parts::{QuestionButton, question_buttons};
 use super::{ChannelLimits, DeliveryRecord};
 use frontdesk_core::conversation::{
-    DeliveryReport, DeliveryState, Event, EventBody, FILES_OF_KEY, MessageOrigin,
+    DeliveryReport, DeliveryState, Event, EventBody, MessageOrigin,
 };
 use frontdesk_core::ids::{ClientMsgId, Seq};
 use frontdesk_core::time::Timestamp;
@@ -45,7 +45,7 @@ impl ChannelHistory {
     }
 
     pub(super) fn customer_messages(&self) -> impl Iterator<Item = CustomerMessage<'_>> {
-        let own = self.received_messages().filter(|(_, o)| !o.data.contains_key(FILES_OF_KEY));
+        let own = self.received_messages().filter(|(_, o)| o.files_of_seq.is_none());
         own.map(|(event, origin)| {
             let written_at = origin.written_at(event.at);
             let external_id = &*origin.external_id;

@@ -13,7 +13,7 @@ pub use delivery::{DeliveryRecord, clean_reason};
 pub use history::{ChannelHistory, ReplyAllowance};
 pub use limits::{ChannelLimits, TextLimit};
 pub use opt_out::OptChoice;
-pub use parts::{PlannedPartContent, QuestionButton, TEMPLATE_PREFIX, match_template};
+pub use parts::{PlannedPartContent, QuestionButton, match_template};
 pub use phone_number::{comparable_address, parse_phone_number};
 pub use plan::{DeliveryStep, PlannedPart};
 

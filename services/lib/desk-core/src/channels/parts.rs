@@ -1,13 +1,11 @@
 //! Cuts answers into the parts that a platform takes. The same messages always give the same parts.
 
 use super::ChannelLimits;
-use frontdesk_core::conversation::{Attachment, Event, EventBody};
+use frontdesk_core::conversation::{Attachment, Event, EventBody, MessageSource};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::rules::QuestionKind;
 
-/// Begins the client message id of a filled template.
-pub const TEMPLATE_PREFIX: &str = "template:";
 /// Leaves 140 bytes for the public URL.
 const ACTION_LINK_BYTES: usize = 250;
 
@@ -61,10 +59,10 @@ impl ChannelLimits {
         let mut files = Vec::new();
         let mut linked_ask = None;
         for event in messages {
-            let EventBody::Message { client_msg_id, text, attachments, .. } = &event.body else {
+            let EventBody::Message { text, attachments, source, .. } = &event.body else {
                 continue;
             };
-            if self.has_templates && client_msg_id.as_str().starts_with(TEMPLATE_PREFIX) {
+            if self.has_templates && *source == Some(MessageSource::Template) {
                 return vec![PlannedPartContent::Template(text.to_string())];
             }
 

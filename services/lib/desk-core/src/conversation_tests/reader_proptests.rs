@@ -173,18 +173,19 @@ fn removed_address_gets_a_transcript_only_on_a_new_request() {
 }
 
 #[test]
-fn link_to_an_address_outside_the_account_gets_no_look_up_and_no_code() {
+fn address_outside_the_account_gets_no_look_up_and_no_code() {
     let mut chat = begin_with(FirstContact::Chat);
     for (step, expected) in [
-        (ReaderStep::SignIn(ADA), [true, true]),
-        (ReaderStep::TypeAddress(EVE), [true, false]),
-        (ReaderStep::RequestTranscript(EVE), [false, false]),
-        (ReaderStep::VerifyByLink, [true, true]),
+        (ReaderStep::SignIn(ADA), true),
+        (ReaderStep::TypeAddress(EVE), false),
+        (ReaderStep::RequestTranscript(EVE), false),
+        (ReaderStep::VerifyByLink, true),
     ] {
         take_step(&mut chat, step).unwrap();
 
-        let ways = [Disclosure::LookUp, Disclosure::JoinCode];
-        assert_eq!(ways.map(|way| chat.summary().may_disclose(way)), expected, "{step:?}");
+        let summary = chat.summary();
+        assert_eq!(VerifiedCustomer::of_asker(&summary, None).is_some(), expected, "{step:?}");
+        assert_eq!(summary.may_disclose(Disclosure::JoinCode), expected, "{step:?}");
     }
 }
 

@@ -20,7 +20,8 @@ function createCounter(goals: string[], canStore = true) {
 
 test("a browser joins once, reaches a goal once, and leaves after a week", () => {
   const { counter, reports } = createCounter(["buy"]);
-  for (const id of ["rule-3", "rule-4:f0:b", "rule-9:f0:a"]) counter.noteMessage("system", id);
+  for (const variant of [undefined, { rule: "f0", name: "b" }, { rule: "f0", name: "a" }])
+    counter.noteMessage("system", variant);
   counter.reach("buy", 1);
   counter.noteGreeting("cart", "a");
   counter.reach("buy", 1);

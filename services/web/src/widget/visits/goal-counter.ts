@@ -1,7 +1,7 @@
 // Remembers the groups that this browser belongs to, and reports its goals for them. Neither the
 // storage nor a report names the visitor or a conversation.
 
-import { methods } from "@frontdesk/client/api";
+import { methods, type RuleVariant } from "@frontdesk/client/api";
 import * as decode from "@frontdesk/client/decode";
 import type { WidgetHost } from "../loader-contract";
 import { postAnonymously } from "../post-anonymously";
@@ -36,8 +36,7 @@ export class GoalCounter {
   }
 
   /** All tabs get the message at once, so the hidden ones let the visible one count it. */
-  noteMessage(from: string, id = ""): void {
-    const [, rule, variant = ""] = (from === "system" && /^rule-\d+:(\w+):(\w)$/.exec(id)) || [];
+  noteMessage(from: string, { rule, name: variant = "" }: RuleVariant = {}): void {
     const join = () => (rule ? this.#join(rule, variant) : this.#join("", "chatted"));
     if (!rule && from !== "visitor") return;
     if (!document.hidden) join();

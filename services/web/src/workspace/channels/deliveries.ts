@@ -34,7 +34,7 @@ export function findDelivery(
   events: readonly ConversationEvent[],
   { seq, message }: ConversationEvent,
 ): DeliveryAttempted | undefined {
-  if (!isMessenger(message?.delivery?.channel) || message?.clientMsgId?.startsWith("echo:")) return;
+  if (!isMessenger(message?.delivery?.channel) || message?.source === "MESSAGE_SOURCE_ECHO") return;
   const reports = events
     .map(readDelivery)
     .filter((one) => one !== undefined)
@@ -51,7 +51,5 @@ export function needsResending(events: readonly ConversationEvent[], seq: number
       (report.firstSeq ?? 0) <= seq &&
       seq <= (report.seq ?? 0),
   );
-  const isResend = ({ by, message }: ConversationEvent) =>
-    by?.kind !== "PARTICIPANT_KIND_VISITOR" && message?.clientMsgId?.endsWith(`again:${seq}`);
-  return hasFailed && !events.some(isResend);
+  return hasFailed && !events.some(({ message }) => message?.resentSeq === seq);
 }

@@ -1,6 +1,5 @@
 import { expect, it } from "vitest";
 import { applyChange, applyEvents, createChat } from "../store/fake-chat";
-import { originalNoteId } from "../store/reply-originals";
 import { findHandOver, listOpenQuestions, translatedLanguage } from "./chat-facts";
 
 const me = { kind: "PARTICIPANT_KIND_AGENT", id: "me" } as const;
@@ -27,7 +26,8 @@ it("keeps a hand-over and its questions open until the agent replies", () => {
 });
 
 it("takes an original only from the writer of the reply", () => {
-  const [chat, note] = [createChat(me), { clientMsgId: originalNoteId(1, "ja"), text: "Hello" }];
+  const chat = createChat(me);
+  const note = { clientMsgId: "n", text: "Hello", translatedSeq: 1, translationLanguage: "ja" };
   applyEvents(chat, reply, { by: bot, note });
   expect(translatedLanguage(chat)).toBe("");
   applyEvents(chat, { by: me, note });

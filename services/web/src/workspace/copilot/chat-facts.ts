@@ -9,10 +9,9 @@ const MIN_SUMMARIZED_MESSAGES = 4;
 
 /** Undefined for all other notes. Only the writer of a reply can give it an original. */
 export function readOriginal(chat: StaffChat, { note, by }: ConversationEvent) {
-  const [, seq, language] = /^original:(\d+):([\w-]+)$/.exec(note?.clientMsgId ?? "") ?? [];
-  const reply = seq ? chat.findEvent(Number(seq)) : undefined;
+  const reply = note?.translatedSeq ? chat.findEvent(note.translatedSeq) : undefined;
   return reply?.message && reply.by?.id === by?.id
-    ? { reply, language, text: note?.text }
+    ? { reply, language: note?.translationLanguage, text: note?.text }
     : undefined;
 }
 

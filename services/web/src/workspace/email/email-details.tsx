@@ -74,9 +74,10 @@ export default function EmailDetails({ files, isTranslated, ...email }: EmailDet
 
 function EmailFacts({ origin }: { origin: MessageOrigin }) {
   const store = useStaffStore();
-  const { cc, sent_by: address, sent_at: sentAt, machine } = origin.data ?? {};
+  const { cc, sent_by: address } = origin.data ?? {};
+  const { oldEmailDate: sentAt, isFromMachine: machine } = origin;
   const date =
-    sentAt && new Date(Number(sentAt)).toLocaleDateString(PAGE_LANGUAGE, { dateStyle: "medium" });
+    sentAt && new Date(sentAt).toLocaleDateString(PAGE_LANGUAGE, { dateStyle: "medium" });
   return (
     <>
       {cc && <p class="caption">{t("alsoTo", { addresses: cc.replaceAll(" ", ", ") })}</p>}

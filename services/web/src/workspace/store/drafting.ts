@@ -85,8 +85,8 @@ export async function sendDraft(
 /** The draft stays as it is. */
 export async function sendTemplate(props: ChatProps, text: string): Promise<boolean> {
   if ((await prepareReply(props)) === false) return false;
-  const clientMsgId = `template:${createRandomId()}`;
-  const send = { conversationId: props.chat.id, clientMsgId, text };
+  const clientMsgId = createRandomId();
+  const send = { conversationId: props.chat.id, clientMsgId, text, isTemplate: true };
   void props.store.originals.sendWithOriginal(clientMsgId, props.chat.id, { send });
   return true;
 }

@@ -5,9 +5,6 @@ import { decodeId, decodeString, listDecoder, messageDecoder } from "@frontdesk/
 import type { ChatClient, OutboxRequest } from "@frontdesk/client/staff";
 import { readStoredJson, writeStoredJson } from "../../ui/browser-storage";
 
-/** The note with this id keeps what an agent wrote before it was translated. */
-export const originalNoteId = (seq: number, language: string) => `original:${seq}:${language}`;
-
 type Original = Record<"id" | "conversationId" | "text" | "language", string>;
 
 const FIELDS = {
@@ -54,8 +51,14 @@ export class ReplyOriginals {
     const seq = await this.#client.addToOutbox(id, conversationId, request).catch(() => 0);
     const original = seq && this.takeOriginal(id);
     if (!original) return;
-    const clientMsgId = originalNoteId(seq, original.language);
-    const addNote = { conversationId, clientMsgId, text: original.text };
+    const clientMsgId = `original:${seq}`;
+    const addNote = {
+      conversationId,
+      clientMsgId,
+      text: original.text,
+      translatedSeq: seq,
+      translationLanguage: original.language,
+    };
     void this.#client.addToOutbox(clientMsgId, conversationId, { addNote });
   }
 

@@ -57,8 +57,7 @@ export function listUnsentReplies({ store, chat }: ChatProps): UnsentReply[] {
       const state = waitMs > MAX_UNDO_SECONDS * 1_000 ? "later" : "undoable";
       replies.set(event.seq, { event, content, sendAtMs, state });
     } else if (stopped && replyStopped?.held) stopped.state = "held";
-    else if (message)
-      replies.delete(Number(/^scheduled:(\d+)$/.exec(message.clientMsgId ?? "")?.[1]));
+    else if (message) replies.delete(message.scheduledSeq);
     else replies.delete((replyStopped ?? messageRemoved)?.seq);
   }
   return [...replies.values()];

@@ -44,7 +44,8 @@ export function createThreadItems(
       outboxEntries:
         index === 0
           ? outboxEntries.filter(
-              ({ id, status }) => status === "failed" || !id.startsWith("original:"),
+              ({ request, status }) =>
+                status === "failed" || !("addNote" in request && request.addNote?.translatedSeq),
             )
           : [],
       me,

@@ -29,7 +29,7 @@ export function IncomingEmailHeading({
 export function OriginWarnings({ origin }: { origin: MessageOrigin }) {
   const omitted = origin.data?.omissions?.split(" ") ?? [];
   const omissions = omitted.flatMap((one) => t.optional(`omission.${one}`) ?? []);
-  const isSuspect = origin.mayBeRobot && !origin.data?.machine && !origin.data?.sent_at;
+  const isSuspect = origin.mayBeRobot && !origin.isFromMachine && !origin.oldEmailDate;
   const hints = new Set(isSuspect ? [t("mayBeRobot"), ...omissions] : omissions);
   // The header shows the account in a messenger, where each line has the same sender.
   if (origin.channel !== "email" && origin.verification === "VERIFICATION_CHANNEL" && !hints.size)

@@ -6,10 +6,10 @@ use crate::conversation::intent::ratings::split_rating;
 use crate::conversation::intent::verdict::{has_wish_beside_rating, is_wish_in_comment};
 use crate::conversation::state::Conversation;
 use crate::conversation::values::{
-    BUTTON_KEY, CommandError, ContactDetails, MessageIntent, QuestionPart, ReceivedMessage,
+    CommandError, ContactDetails, MessageIntent, QuestionPart, ReceivedMessage,
     check_contact_details, is_messenger,
 };
-use crate::ids::{ClientMsgId, Seq};
+use crate::ids::ClientMsgId;
 use crate::rules::{AnswerInput, GivenAnswer, QuestionKind};
 use std::sync::Arc;
 
@@ -56,11 +56,9 @@ pub(crate) fn events_for_received_answer(
     conversation: &Conversation,
     received: &ReceivedMessage,
 ) -> Option<Vec<EventBody>> {
-    let input = match received.origin.data.get(BUTTON_KEY) {
+    let input = match &received.origin.button {
         Some(button) => {
-            let (seq, value) = button.split_once(' ')?;
-            let ask_seq = Seq::new(seq.parse().ok()?);
-            AnswerInput { ask_seq, value: value.into(), comment: "".into() }
+            AnswerInput { ask_seq: button.ask_seq, value: button.value.clone(), comment: "".into() }
         }
         None => read_typed_answer(conversation, received)?,
     };

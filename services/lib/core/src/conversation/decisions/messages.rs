@@ -5,15 +5,15 @@ use super::answers::{
     events_for_received_answer,
 };
 use crate::conversation::command::{Command, CommandOutcome, MessagesCommand};
-use crate::conversation::event::{Decision, EventBody, RESEND_MARK};
+use crate::conversation::event::{Decision, EventBody};
 use crate::conversation::intent::verdict::read_intent;
 use crate::conversation::state::Conversation;
 use crate::conversation::values::{
-    Attachment, CommandError, ECHO_PREFIX, MessageIntent, QueuedReason, ReceivedMessage,
+    Attachment, CommandError, MessageIntent, MessageSource, QueuedReason, ReceivedMessage,
     WakeReason, check_contact_details, check_message_content,
 };
-use crate::ids::ClientMsgId;
-use crate::principal::{Participant, Principal, UserRole};
+use crate::ids::{ClientMsgId, Seq};
+use crate::principal::{Participant, ParticipantKind, Principal, UserRole};
 use crate::rules::RuleActionKind;
 use crate::time::Timestamp;
 use std::sync::Arc;
@@ -25,10 +25,32 @@ pub(crate) fn decide_message_command(
     now: Timestamp,
 ) -> Decision {
     match command {
-        MessagesCommand::Send { client_msg_id, text, attachments, previous_message, seen_seq } => {
+        MessagesCommand::Send {
+            client_msg_id,
+            text,
+            attachments,
+            previous_message,
+            seen_seq,
+            source,
+            resent_seq,
+        } => {
+            check_source_and_resend(by, *source, *resent_seq)?;
             conversation.head.check_message_order(by, previous_message.as_ref())?;
             conversation.thread.latest_messages().check_all_seen(by, *seen_seq)?;
-            events_for_message(conversation, by, client_msg_id, text, attachments)
+            // The customer already has an answer that was written in the platform's own app.
+            if *source != Some(MessageSource::Echo) || !conversation.delivery.is_in_messenger() {
+                conversation.lifecycle.check_not_resolved()?;
+            }
+
+            let mut bodies =
+                events_for_message(conversation, by, client_msg_id, text, attachments)?;
+            if let [EventBody::Message { source: own_source, resent_seq: own_seq, .. }] =
+                &mut *bodies
+            {
+                *own_source = *source;
+                *own_seq = *resent_seq;
+            }
+            Ok(bodies)
         }
         MessagesCommand::ReceiveMessage(received) => {
             events_for_received_message(conversation, received, now)
@@ -50,20 +72,31 @@ pub(crate) fn decide_message_command(
     }
 }
 
-pub(crate) fn events_for_message(
+/// Nobody may pass off a message as a rule's, and a visitor's message is always their own words.
+fn check_source_and_resend(
+    by: &Participant,
+    source: Option<MessageSource>,
+    resent_seq: Option<Seq>,
+) -> Result<(), CommandError> {
+    let is_staff = by.agent_id().is_some();
+    let is_allowed = match source {
+        None => is_staff || resent_seq.is_none(),
+        Some(MessageSource::Template) => is_staff,
+        Some(MessageSource::Echo) => by.kind == ParticipantKind::Bot,
+        Some(MessageSource::Rule | MessageSource::ClosedNotice) => false,
+    };
+    is_allowed
+        .then_some(())
+        .ok_or(CommandError::Forbidden("the sender may not send this kind of message"))
+}
+
+fn events_for_message(
     conversation: &Conversation,
     by: &Participant,
     id: &ClientMsgId,
     text: &Arc<str>,
     attachments: &[Attachment],
 ) -> Decision {
-    // The customer already has an answer that was written in the platform's own app.
-    if conversation.is_resolved()
-        && !(conversation.delivery.is_in_messenger() && id.as_str().starts_with(ECHO_PREFIX))
-    {
-        return Err(CommandError::InvalidState("the conversation is resolved"));
-    }
-
     check_message_content(text, attachments)?;
     if by.id == conversation.visitor().id
         && attachments.is_empty()
@@ -80,6 +113,11 @@ pub(crate) fn events_for_message(
         origin: None,
         delivery: None,
         intent: MessageIntent::Question,
+        source: None,
+        scheduled_seq: None,
+        resent_seq: None,
+        copied_seq: None,
+        variant: None,
     }])
 }
 
@@ -166,11 +204,8 @@ pub(crate) fn find_resend_by_colleague(
     by: &Participant,
     command: &Command,
 ) -> Option<CommandOutcome> {
-    let Command::Send { client_msg_id, .. } = command else { return None };
-    let is_resend = client_msg_id.as_str().split_inclusive(':').any(|part| part == RESEND_MARK);
-    if by.agent_id().is_none() || !is_resend {
-        return None;
-    }
+    let Command::Send { client_msg_id, resent_seq: Some(_), .. } = command else { return None };
+    by.agent_id()?;
 
     let (seq, at) = conversation
         .head
@@ -190,6 +225,11 @@ impl ReceivedMessage {
             origin: Some(Box::new(self.origin.clone())),
             delivery: None,
             intent: MessageIntent::Question,
+            source: None,
+            scheduled_seq: None,
+            resent_seq: None,
+            copied_seq: None,
+            variant: None,
         })
     }
 

@@ -5,10 +5,8 @@ use super::phrases::REPLY_SUBJECTS;
 use super::wording::classify_text;
 use crate::conversation::event::EventBody;
 use crate::conversation::state::Conversation;
-use crate::conversation::values::email_facts::{FOLDS_NEW_WORDS, RESTORED, SUBJECT};
-use crate::conversation::values::{
-    BUTTON_KEY, MessageIntent, MessageOrigin, Outcome, is_messenger,
-};
+use crate::conversation::values::email_facts::SUBJECT;
+use crate::conversation::values::{MessageIntent, MessageOrigin, Outcome, is_messenger};
 use crate::text::fold_words;
 
 /// The verdict on a message of the customer that is not yet applied. After the first question,
@@ -37,7 +35,7 @@ fn read_received_text(
     text: &str,
     origin: &MessageOrigin,
 ) -> MessageIntent {
-    if !origin.fact(RESTORED).is_empty() {
+    if origin.is_restored {
         return MessageIntent::Question;
     }
 
@@ -61,8 +59,8 @@ pub(crate) fn has_wish_beside_rating(
     origin: &MessageOrigin,
 ) -> bool {
     // A typed number may answer the agent's "How many?" instead of the survey.
-    let may_answer_staff = conversation.thread.latest_messages().has_staff_asked()
-        && origin.fact(BUTTON_KEY).is_empty();
+    let may_answer_staff =
+        conversation.thread.latest_messages().has_staff_asked() && origin.button.is_none();
     may_answer_staff || origin.may_hide_wish() || is_wish_in_comment(conversation, comment)
 }
 
@@ -84,7 +82,6 @@ impl MessageOrigin {
 
     /// An email may ask for something in a subject of its own, below its signature, or inside a quotation.
     fn may_hide_wish(&self) -> bool {
-        !self.fact(SUBJECT).is_empty() && !self.has_reply_subject()
-            || !self.fact(FOLDS_NEW_WORDS).is_empty()
+        !self.fact(SUBJECT).is_empty() && !self.has_reply_subject() || self.folds_new_words
     }
 }

@@ -19,7 +19,7 @@ use crate::conversation::values::{
     StartRequest, check_message_content,
 };
 use crate::email_address::EmailAddress;
-use crate::ids::{AttachmentId, ClientMsgId, ConversationId, Seq};
+use crate::ids::{AttachmentId, ConversationId, Seq};
 use crate::messages::escape_markdown;
 use crate::opening_hours::NamedTimeZone;
 use crate::principal::{Origin, Participant, ParticipantKind};
@@ -30,11 +30,6 @@ use std::sync::Arc;
 
 const FACTS_OF_SPLIT: [&str; 9] =
     [SUBJECT, TO, CC, COLLEAGUE, FOLDED, SENT_BY, ORIGINAL, HTML, INLINE_PICTURES];
-
-/// A removal finds the copy by this id. The message of a forward has that of `Seq::ZERO`.
-pub fn copy_message_id(original: Seq) -> ClientMsgId {
-    format!("copy:{}", original.get()).parse().expect("a word and a number are a valid id")
-}
 
 /// An import does not know how the sender was checked, so the copy is not verified.
 fn origin_of_imported_email(source: &ConversationSummary, seq: Seq) -> Option<MessageOrigin> {
@@ -47,8 +42,7 @@ fn origin_of_imported_email(source: &ConversationSummary, seq: Seq) -> Option<Me
             .clone()
             .filter(|_| is_imported && source.is_read_only_by_email)?,
         sender_check: SenderCheck::Unverified,
-        may_be_robot: false,
-        data: Default::default(),
+        ..Default::default()
     })
 }
 
@@ -65,10 +59,13 @@ fn copy_customer_messages(
         EventBody::Message { text, attachments, origin, .. }
             if event.by.kind == ParticipantKind::Visitor =>
         {
-            let mut origin = origin.as_deref().cloned();
-            origin.iter_mut().for_each(|own| own.data.retain(|key, _| facts.contains(&&**key)));
-            let id = copy_message_id(event.seq);
-            Ok(CopiedMessage { id, text: text.clone(), attachments: attachments.clone(), origin })
+            let origin = origin.as_ref().map(|origin| origin.reduced_to(facts));
+            Ok(CopiedMessage {
+                original_seq: Some(event.seq),
+                text: text.clone(),
+                attachments: attachments.clone(),
+                origin,
+            })
         }
         _ => Err(CommandError::Invalid("only the customer's messages can be copied")),
     });
@@ -174,8 +171,8 @@ impl LinkedOpening {
                 external_id: "".into(),
                 sender: address.as_str().into(),
                 sender_check: SenderCheck::Claimed,
-                may_be_robot: false,
                 data,
+                ..Default::default()
             });
         }
 
@@ -206,8 +203,8 @@ impl LinkedOpening {
 
         let text = Arc::<str>::from(lines.join("\n").trim());
         check_message_content(&text, &chosen)?;
-        let id = copy_message_id(Seq::ZERO);
-        let messages = vec![CopiedMessage { id, text, attachments: chosen, origin: None }];
+        let messages =
+            vec![CopiedMessage { original_seq: None, text, attachments: chosen, origin: None }];
         let opening = Self::without_messages(LinkKind::ForwardedFrom, source, originals, author);
         Ok(Self { messages, ..opening })
     }
@@ -248,8 +245,9 @@ impl LinkedOpening {
         of_visitor.extend(self.email.clone().map(to_contact).map(EventBody::ContactProvided));
         for copy in &self.messages {
             check_message_content(&copy.text, &copy.attachments)?;
+            let id = format!("copy:{}", copy.original_seq.unwrap_or(Seq::ZERO));
             let body = EventBody::Message {
-                client_msg_id: copy.id.clone(),
+                client_msg_id: id.parse().expect("a word and a number are a valid id"),
                 text: copy.text.clone(),
                 attachments: copy.attachments.clone(),
                 question: None,
@@ -258,6 +256,11 @@ impl LinkedOpening {
                     state.delivery.delivery_on_channel(&state.readers, EMAIL_CHANNEL.into())
                 }),
                 intent: MessageIntent::Question,
+                source: None,
+                scheduled_seq: None,
+                resent_seq: None,
+                copied_seq: copy.original_seq,
+                variant: None,
             };
             let by = if is_side { &self.author } else { &visitor };
             events.push(state.create_and_apply_event(by.clone(), body, now));

@@ -213,7 +213,14 @@ impl HistoricMessage {
         let text = self.text.clone();
         if self.is_note {
             self.agent.as_ref().ok_or(CommandError::Invalid("a note needs an agent"))?;
-            return Ok(EventBody::Note { client_msg_id, text, mentions: Vec::new(), attachments });
+            return Ok(EventBody::Note {
+                client_msg_id,
+                text,
+                mentions: Vec::new(),
+                attachments,
+                translated_seq: None,
+                translation_language: None,
+            });
         }
         Ok(EventBody::Message {
             client_msg_id,
@@ -223,6 +230,11 @@ impl HistoricMessage {
             origin: None,
             delivery: None,
             intent: MessageIntent::Question,
+            source: None,
+            scheduled_seq: None,
+            resent_seq: None,
+            copied_seq: None,
+            variant: None,
         })
     }
 }

@@ -44,8 +44,9 @@ impl StaffOpening {
         }
         bodies.push(EventBody::Snoozed { assignee, until: None, wakes_on: WakesOn::Reply });
         for mut body in bodies {
-            if let EventBody::Message { attachments, .. } = &mut body {
+            if let EventBody::Message { attachments, source, .. } = &mut body {
                 attachments.clone_from(&self.attachments);
+                *source = self.source;
             }
             if let (EventBody::Message { delivery, .. }, None) = (&mut body, &start.customer) {
                 *delivery = start

@@ -9,7 +9,7 @@ use super::import_mark::ImportState;
 use super::lifecycle::Lifecycle;
 use super::phase::ConversationPhase;
 use super::readers::Readers;
-use crate::conversation::event::{Decision, Event, EventBody, is_rule_message_id};
+use crate::conversation::event::{Decision, Event, EventBody};
 use crate::conversation::values::{
     AskedQuestion, CommandError, PendingAction, QuestionPart, QueuedReason,
 };
@@ -281,7 +281,7 @@ impl AutomationState {
 /// A macro counts as written when it fires. Otherwise its messages would undo its own `notify`.
 fn removes_flag(event: &Event) -> bool {
     match &event.body {
-        EventBody::Message { client_msg_id, .. } => !is_rule_message_id(client_msg_id, event.seq),
+        EventBody::Message { .. } => !event.body.is_automatic_message(),
         EventBody::RuleFired(fired) => fired
             .actions
             .iter()

@@ -5,10 +5,12 @@ use super::involved_staff::{InvolvedStaff, NO_INVOLVED_STAFF};
 use super::lifecycle::Lifecycle;
 use crate::conversation::command::ColleaguesCommand;
 use crate::conversation::event::{Decision, Event, EventBody};
-use crate::conversation::values::{Attachment, CommandError, check_message_content};
-use crate::ids::{AgentId, ClientMsgId};
+use crate::conversation::values::{CommandError, check_message_content};
+use crate::ids::AgentId;
 use crate::principal::{Participant, ParticipantKind};
-use crate::protocol_limits::{MAX_GUESTS, MAX_INVITATION_NOTE_BYTES, MAX_MENTIONS};
+use crate::protocol_limits::{
+    MAX_GUESTS, MAX_INVITATION_NOTE_BYTES, MAX_LANGUAGE_BYTES, MAX_MENTIONS,
+};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -32,8 +34,26 @@ impl Colleagues {
         by: &Participant,
     ) -> Decision {
         match command {
-            ColleaguesCommand::Note { client_msg_id, text, mentions, attachments } => {
-                events_for_note(client_msg_id, text, mentions, attachments)
+            ColleaguesCommand::Note {
+                client_msg_id,
+                text,
+                mentions,
+                attachments,
+                translated_seq,
+                translation_language,
+            } => {
+                check_message_content(text, attachments)?;
+                if translation_language.as_ref().is_some_and(|tag| tag.len() > MAX_LANGUAGE_BYTES) {
+                    return Err(CommandError::Invalid("the language has more than 35 bytes"));
+                }
+                Ok(vec![EventBody::Note {
+                    client_msg_id: client_msg_id.clone(),
+                    text: text.clone(),
+                    mentions: distinct_mentions(mentions)?,
+                    attachments: attachments.clone(),
+                    translated_seq: *translated_seq,
+                    translation_language: translation_language.clone(),
+                }])
             }
             ColleaguesCommand::Whisper { client_msg_id, text } => {
                 lifecycle.check_not_resolved()?;
@@ -169,13 +189,7 @@ impl Colleagues {
     }
 }
 
-pub(crate) fn events_for_note(
-    id: &ClientMsgId,
-    text: &Arc<str>,
-    mentions: &[Participant],
-    attachments: &[Attachment],
-) -> Decision {
-    check_message_content(text, attachments)?;
+fn distinct_mentions(mentions: &[Participant]) -> Result<Vec<Participant>, CommandError> {
     if mentions.len() > MAX_MENTIONS {
         return Err(CommandError::Invalid("more than 16 mentions"));
     }
@@ -185,10 +199,5 @@ pub(crate) fn events_for_note(
     let mut mentions = mentions.to_vec();
     mentions.sort_by_key(|mentioned| mentioned.id);
     mentions.dedup_by_key(|mentioned| mentioned.id);
-    Ok(vec![EventBody::Note {
-        client_msg_id: id.clone(),
-        text: text.clone(),
-        mentions,
-        attachments: attachments.to_vec(),
-    }])
+    Ok(mentions)
 }

@@ -2,8 +2,8 @@
 //! the latest messages. It is the only part that sees every event.
 
 use super::recent_messages::RecentMessageIds;
-use crate::conversation::event::{Event, EventBody, RULE_MESSAGE_PREFIX, is_rule_message_id};
-use crate::conversation::values::{CommandError, QuestionPart};
+use crate::conversation::event::{Event, EventBody};
+use crate::conversation::values::{CommandError, MessageSource, QuestionPart};
 use crate::ids::{ClientMsgId, Seq};
 use crate::principal::{Audience, Participant};
 use crate::time::Timestamp;
@@ -34,7 +34,7 @@ impl JournalHead {
         }
     }
 
-    pub(crate) fn apply_event(&mut self, event: &Event, visitor: Uuid) {
+    pub(crate) fn apply_event(&mut self, event: &Event) {
         debug_assert_eq!(event.seq, self.head_seq.next(), "events are applied in order");
         self.head_seq = event.seq;
         self.last_event_at = event.at;
@@ -46,7 +46,7 @@ impl JournalHead {
         // Rules and other roles must not push out the ids of clients, which repeat messages often.
         if let Some(id) = event.body.client_msg_id()
             && event.body.has_id_of_client()
-            && (event.by.id == visitor || !is_rule_message_id(id, event.seq))
+            && !event.body.is_automatic_message()
         {
             self.recent_messages.remember_message_id(event.by.id, id, event.seq, event.at);
         }
@@ -89,17 +89,15 @@ impl JournalHead {
         if self.last_event_at.is_far_ahead_of(now) { now } else { now.max(self.last_event_at) }
     }
 
-    pub(crate) fn next_rule_message_id(&self) -> ClientMsgId {
-        let id = format!("{RULE_MESSAGE_PREFIX}{}", self.head_seq.next());
-        id.parse().expect("a word and a number are a valid id")
-    }
-
+    /// Its id has the position of its event, so no other message of a rule has the same.
     pub(crate) fn event_for_rule_message(
         &self,
         text: Arc<str>,
         part: Option<QuestionPart>,
     ) -> EventBody {
-        EventBody::text_message(self.next_rule_message_id(), text, part)
+        let id = format!("rule-{}", self.head_seq.next());
+        let id = id.parse().expect("a word and a number are a valid id");
+        EventBody::text_message(id, text, part).with_source(Some(MessageSource::Rule))
     }
 
     /// Rejects a message that arrives before the message that it follows.

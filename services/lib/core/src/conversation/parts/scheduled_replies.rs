@@ -12,7 +12,7 @@ use super::head::JournalHead;
 use super::lifecycle::Lifecycle;
 use super::readers::Readers;
 use crate::conversation::command::ScheduledRepliesCommand;
-use crate::conversation::event::{Decision, Event, EventBody, SCHEDULED_PREFIX};
+use crate::conversation::event::{Decision, Event, EventBody};
 use crate::conversation::values::{
     CommandError, MessageIntent, ReplyContent, ScheduledReply, SendTime, WakeReason,
     check_message_content,
@@ -50,6 +50,10 @@ impl UnsentReply {
         }
     }
 }
+
+/// Begins the id of a reply that was scheduled. The id lets a repeated command find the reply, so
+/// the gateway keeps clients from using it.
+pub const SCHEDULED_PREFIX: &str = "scheduled:";
 
 fn scheduled_message_id(seq: Seq) -> ClientMsgId {
     format!("{SCHEDULED_PREFIX}{}", seq.get()).parse().expect("it has at most 20 bytes")
@@ -151,6 +155,11 @@ impl ScheduledReplies {
             origin: None,
             delivery: reply.delivery.clone(),
             intent: MessageIntent::Question,
+            source: None,
+            scheduled_seq: Some(seq),
+            resent_seq: None,
+            copied_seq: None,
+            variant: None,
         };
         let mut bodies = vec![message];
         if !reply.blind_copies.is_empty() {

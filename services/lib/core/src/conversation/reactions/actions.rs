@@ -9,7 +9,7 @@ use crate::conversation::reactions::action_texts;
 use crate::conversation::values::{
     ARGUMENT_QUESTION, ActionCustomer, ActionEnd, ActionField, ActionKind, ActionOutcome,
     ActionProposal, ActionReport, ActionStage, AfterAction, AskedQuestion, AssistantReply,
-    AssistantReplyFacts, BUTTON_KEY, CONFIRM_CHOICE, CONFIRMATION_QUESTION, OfferedChoice, Outcome,
+    AssistantReplyFacts, CONFIRM_CHOICE, CONFIRMATION_QUESTION, OfferedChoice, Outcome,
     PendingAction, QuestionPart,
 };
 use crate::messages::escape_markdown;
@@ -136,8 +136,8 @@ impl RuleReaction<'_> {
                 && answer.is_none_or(|answer| answer.input.ask_seq == pending.ask_seq)
         });
         // A messenger delivers the second press of a button as a plain message.
-        let button = origin.as_ref().and_then(|origin| origin.fact(BUTTON_KEY).split_once(' '));
-        let is_second_press = button.is_some_and(|(_, choice)| choice == CONFIRM_CHOICE);
+        let button = origin.as_ref().and_then(|origin| origin.button.as_ref());
+        let is_second_press = button.is_some_and(|button| &*button.value == CONFIRM_CHOICE);
 
         match (answer, pending) {
             (Some(answer), _) if answer.choice() == Some(PERSON_CHOICE) => {

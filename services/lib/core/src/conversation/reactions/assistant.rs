@@ -28,9 +28,6 @@ use std::sync::Arc;
 /// A customer who needs more turns needs a person.
 const MAX_TURNS: u8 = 10;
 
-/// In `MessageOrigin::data`: the first message of this conversation replies to another conversation.
-pub const CONTINUES_CONVERSATION: &str = "continues_conversation";
-
 /// Whether the staff, a rule or a timer has taken the conversation from the assistant.
 fn ends_assistance(event: &Event) -> bool {
     match &event.body {
@@ -161,7 +158,7 @@ impl RuleReaction<'_> {
                 };
                 !is_for_team
                     && !conversation.delivery.may_be_with_robot()
-                    && !origin.data.contains_key(CONTINUES_CONVERSATION)
+                    && !origin.continues_conversation
             }
             _ => false,
         };

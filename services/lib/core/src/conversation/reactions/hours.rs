@@ -2,10 +2,10 @@
 //! new live chat, whose visitor it asks for an address.
 
 use crate::conversation::decisions::assignment::events_for_queue_change;
-use crate::conversation::event::{CLOSED_NOTICE_SUFFIX, Event, EventBody};
+use crate::conversation::event::Event;
 use crate::conversation::parts::phase::{ContactStatus, ConversationPhase};
 use crate::conversation::state::Conversation;
-use crate::conversation::values::QueuedReason;
+use crate::conversation::values::{MessageSource, QueuedReason};
 use crate::ids::QueueId;
 use crate::messages::escape_markdown;
 use crate::opening_hours::{OpeningHours, OpeningState};
@@ -94,11 +94,10 @@ pub(crate) fn tell_if_closed(
         return;
     }
 
-    let id = format!("{}{CLOSED_NOTICE_SUFFIX}", conversation.head.next_rule_message_id().as_str());
-    let id = id.parse().expect("it has at most 22 bytes");
     let text = write_closed_notice(hours, conversation.start.language(), now);
+    let notice = conversation.head.event_for_rule_message(text.into(), None);
     conversation.append_system_events(
-        [EventBody::text_message(id, text.into(), None)],
+        [notice.with_source(Some(MessageSource::ClosedNotice))],
         events,
         now,
     );

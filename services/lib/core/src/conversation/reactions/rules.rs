@@ -14,7 +14,7 @@ use crate::conversation::event::{Event, EventBody};
 use crate::conversation::parts::automation::find_rule_cause;
 use crate::conversation::parts::request::Closer;
 use crate::conversation::values::assistant_texts::HANDING_OVER;
-use crate::conversation::values::{AcceptedInvitation, FiredRule};
+use crate::conversation::values::{AcceptedInvitation, FiredRule, RuleVariant};
 use crate::localized_text::LocalizedText;
 use crate::messages::escape_markdown;
 use crate::rules::{
@@ -286,14 +286,14 @@ impl<'a> RuleReaction<'a> {
         }
     }
 
-    /// The message's id tells the widget for which group it must count goals.
+    /// The message tells the widget for which group it must count goals.
     fn send_variant(&mut self, rule: &Rule, message: &LocalizedText) {
         let source = ActionSource::Rule(rule.trigger);
         let (variant, text) = rule.choose_wording(message, self.conversation.id());
         for mut body in self.events_for_action(source, &RuleAction::Message(text.clone())) {
-            if let EventBody::Message { client_msg_id, .. } = &mut body {
-                let id = format!("{}:{}:{variant}", client_msg_id.as_str(), rule.public_code());
-                *client_msg_id = id.parse().expect("it has at most 40 bytes");
+            if let EventBody::Message { variant: chosen, .. } = &mut body {
+                *chosen =
+                    Some(RuleVariant { rule: rule.public_code().into(), name: variant.into() });
             }
             self.append_event(source, body);
             self.run_actions(source, &[RuleAction::Tag(rule.variant_tag(variant).into())]);

@@ -9,6 +9,10 @@
 //! Two readers need no rule here. A person in Cc gets only the replies that name them, and no link.
 //! A messenger's replies and file links go to its sender.
 //!
+//! An address that was typed in a chat still gets a link. Only the visitor or the staff can name that
+//! address, so an outsider cannot send the link to himself, and without it a visitor who has left
+//! could neither answer the survey nor fetch a large file. The address gets no look-up result.
+//!
 //! The link in an email to a claimed address may have been forwarded, so its token stores no words
 //! (`is_harmless_in_claim` in the gateway). `ReplyThroughLink` hands them to the courier as an
 //! unchecked email instead. Each such reply starts its own linked conversation, so a forwarded link
@@ -39,14 +43,10 @@ pub enum Disclosure<'a> {
     /// A code with which any reader can join the customer's record, also a stranger in Cc (test
     /// `conversation_with_copies_gets_no_code`).
     JoinCode,
-    /// The shop's data about the signed-in customer, which any reader can ask for, also the owner
-    /// of a mistyped address (test
-    /// `link_to_an_address_outside_the_account_gets_no_look_up_and_no_code`).
-    LookUp,
 }
 
 impl ConversationSummary {
-    /// `JoinCode` and `LookUp` need a summary with attributes.
+    /// `JoinCode` needs a summary with attributes.
     pub fn may_disclose(&self, disclosure: Disclosure<'_>) -> bool {
         let history = &self.reader_history;
         let is_current = |to| is_same_address(self.email_address.as_deref(), to);
@@ -79,8 +79,6 @@ impl ConversationSummary {
                     && !history.was_redirected
                     && !self.has_address_outside_account()
             }
-            // Each sent email leaves an event, so no link exists before the first one.
-            Disclosure::LookUp => !(self.has_email_events && self.has_address_outside_account()),
         }
     }
 
@@ -180,8 +178,9 @@ impl<'s> VerifiedCustomer<'s> {
             address.verified().filter(|own| own.sender_check().is_verified()).cloned()
         };
         let Some(origin) = origin else {
-            let customer =
-                summary.customer.as_ref().filter(|_| summary.may_disclose(Disclosure::LookUp))?;
+            // An unread answer goes out by email, so the shop's data could reach a mistyped address.
+            let is_only_reader = !summary.erased && !summary.has_address_outside_account();
+            let customer = summary.customer.as_ref().filter(|_| is_only_reader)?;
             let email = customer.address().and_then(fit_for_look_ups);
             return Some(Self { external_id: Some(&customer.id), email });
         };

@@ -162,8 +162,8 @@ fn email_gets_links_and_robots_or_replies_get_nothing() {
     let events = offer(&mut start_email(|_| {}));
     assert!(events[1].ends_with("\n- [Refunds](https://a.example/r)"));
     assert_eq!(events[2..], HAND_OVER[..2]);
-    let reply = [(CONTINUES_CONVERSATION.into(), "true".into())].into();
-    assert!(answer(&mut start_email(|origin| origin.data = reply)).is_empty());
+
+    assert!(answer(&mut start_email(|origin| origin.continues_conversation = true)).is_empty());
     assert!(answer(&mut start_email(|origin| origin.may_be_robot = true)).is_empty());
     let mut late = ChatWithRules { now_secs: 120, ..start_email(|_| {}) };
     assert_eq!(answer(&mut late), ["assistant_handed_over"]);

@@ -136,11 +136,55 @@ fn only_a_new_address_of_the_customer_ends_a_correction() {
     }
 }
 
+fn send_with(source: Option<MessageSource>, resent_seq: Option<Seq>) -> Command {
+    Command::Send {
+        client_msg_id: "again".parse().unwrap(),
+        text: "Tomorrow".into(),
+        attachments: Vec::new(),
+        previous_message: None,
+        seen_seq: None,
+        source,
+        resent_seq,
+    }
+}
+
+#[test]
+fn sender_cannot_forge_the_source_of_a_message() {
+    let (mut chat, seq) = answered_email();
+
+    for (sender, source, resent_seq) in [
+        (visitor_origin(), None, Some(seq)),
+        (visitor_origin(), Some(MessageSource::Template), None),
+        (visitor_origin(), Some(MessageSource::Echo), None),
+        (supervisor_origin(), Some(MessageSource::Echo), None),
+        (supervisor_origin(), Some(MessageSource::Rule), None),
+        (supervisor_origin(), Some(MessageSource::ClosedNotice), None),
+    ] {
+        let result = chat.try_command(&sender, &send_with(source, resent_seq));
+        assert!(matches!(result, Err(CommandError::Forbidden(_))), "{source:?}");
+    }
+}
+
+#[test]
+fn id_of_a_reply_means_nothing() {
+    let (mut chat, seq) = answered_email();
+
+    for id in
+        [format!("again:{seq}"), format!("scheduled:{seq}"), "echo:1".into(), "template:1".into()]
+    {
+        let sent = chat.try_command(&supervisor_origin(), &send_command(&id, "Tomorrow")).unwrap();
+
+        let event = &sent.events[0];
+        assert!(event.body.needs_delivery() && event.body.message_source().is_none(), "{id}");
+        assert_eq!((event.body.copy_of(), event.scheduled_seq()), (None, None), "{id}");
+    }
+}
+
 #[test]
 fn reply_that_two_agents_resend_leaves_once() {
     let (mut chat, seq) = answered_email();
     report(&mut chat, seq, Failed);
-    let resend = send_command(&format!("{RESEND_MARK}{seq}"), "Tomorrow");
+    let resend = send_with(None, Some(seq));
     let Origin::Client(mut colleague) = supervisor_origin() else { panic!("this is no client") };
     colleague.id = uuid::Uuid::max();
 
@@ -148,6 +192,7 @@ fn reply_that_two_agents_resend_leaves_once() {
     let second = chat.try_command(&Origin::Client(colleague), &resend).unwrap();
 
     assert!(first.events[0].body.needs_delivery());
+    assert_eq!(first.events[0].body.copy_of(), Some(&seq));
     assert!(second.events.is_empty());
 }
 

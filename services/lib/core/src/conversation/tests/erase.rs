@@ -56,6 +56,8 @@ fn conversation_with_marker() -> (Conversation, Vec<Event>) {
                 attachments: vec![file],
                 seen_seq: None,
                 previous_message: None,
+                source: None,
+                resent_seq: None,
             },
         ),
         (
@@ -65,6 +67,8 @@ fn conversation_with_marker() -> (Conversation, Vec<Event>) {
                 text: text.clone(),
                 mentions: vec![agent_participant(BOB)],
                 attachments: vec![],
+                translated_seq: None,
+                translation_language: None,
             },
         ),
         (supervisor_origin(), whisper_command("w1")),

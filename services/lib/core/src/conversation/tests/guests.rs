@@ -108,6 +108,8 @@ fn mentioned_agents_may_read_and_join() {
         text: Arc::from("look"),
         mentions: vec![Participant::visitor_participant(visitor_id(), "me")],
         attachments: vec![],
+        translated_seq: None,
+        translation_language: None,
     };
     assert_rejected!(conversation.try_command(&agent_origin(ANN), &visitor_mention, 123), Invalid);
 

@@ -97,7 +97,15 @@ fn only_unseen_messages_of_others_hold_a_reply_back() {
     let reply = |id: &str| {
         let client_msg_id = id.parse().unwrap();
         let text = id.into();
-        Command::Send { client_msg_id, text, attachments: vec![], previous_message: None, seen_seq }
+        Command::Send {
+            client_msg_id,
+            text,
+            attachments: vec![],
+            previous_message: None,
+            seen_seq,
+            source: None,
+            resent_seq: None,
+        }
     };
     assert_eq!(chat.run_command(&agent_origin(ANN), &reply("a")), ["a", "AssigneeChanged"]);
     assert_eq!(chat.run_command(&agent_origin(ANN), &reply("b")), ["b"]);

@@ -33,6 +33,8 @@ fn message_before_its_predecessor_is_rejected() {
         attachments: vec![],
         seen_seq: None,
         previous_message: Some(previous.parse().unwrap()),
+        source: None,
+        resent_seq: None,
     };
     assert_rejected!(
         conversation.try_command(&visitor_origin(), &message_after("m2", "m1"), 101),

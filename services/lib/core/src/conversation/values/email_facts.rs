@@ -10,9 +10,6 @@ pub const SUBJECT: &str = "subject";
 /// The end of the text, which looks like quoted history or a signature.
 pub const FOLDED: &str = "folded";
 
-/// `true` if a reply has a folded line that nobody has written before.
-pub const FOLDS_NEW_WORDS: &str = "folds_new_words";
-
 /// The id of the file with the email's source.
 pub const ORIGINAL: &str = "original";
 
@@ -25,9 +22,6 @@ pub const INLINE_PICTURES: &str = "inline_pictures";
 /// These files belong to the message like its attachments.
 pub const FILE_FACTS: [&str; 2] = [ORIGINAL, HTML];
 
-/// `true` if an agent has moved the email from the filtered ones to the inbox.
-pub const RESTORED: &str = "restored";
-
 /// The site's address to which the sender has written.
 pub const TO: &str = "to";
 
@@ -37,14 +31,8 @@ pub const CC: &str = "cc";
 /// The writer's name, if somebody in Cc has written instead of the customer.
 pub const COLLEAGUE: &str = "colleague";
 
-/// `true` if no person has written the email, as with the receipt of a ticket system.
-pub const MACHINE: &str = "machine";
-
 /// The address in From, if the sender comes from Reply-To.
 pub const SENT_BY: &str = "sent_by";
-
-/// Milliseconds since 1970. Set only for an email that is too old for rules.
-pub const SENT_AT: &str = "sent_at";
 
 /// The names under which rules find the sender of a first email, and its domain.
 pub(crate) const SENDER_ATTRIBUTES: [&str; 2] = ["sender", "sender_domain"];

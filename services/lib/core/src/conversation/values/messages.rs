@@ -1,6 +1,5 @@
 //! The parts of a message besides its text, and the other lines of a thread.
 
-use super::messenger_facts::{FILES_OF_KEY, WINDOW_KEY, WRITTEN_AT_KEY};
 use crate::addresses::{CustomerAddress, SenderCheck};
 use crate::ids::{AttachmentId, ClientMsgId, Seq};
 use crate::time::{Millis, Timestamp};
@@ -44,8 +43,42 @@ impl MessageIntent {
     }
 }
 
-/// Where a message came from.
+/// Where the text of a message comes from, if its sender has not written it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum MessageSource {
+    /// A rule, a macro or the assistant.
+    Rule,
+    ClosedNotice,
+    /// The messenger's own app, so the customer has the message already.
+    Echo,
+    Template,
+}
+
+/// The wording that a visitor got from a rule with several.
 #[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RuleVariant {
+    /// The rule's public code.
+    pub rule: Arc<str>,
+    pub name: Arc<str>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PressedButton {
+    pub ask_seq: Seq,
+    pub value: Arc<str>,
+}
+
+/// A file that is still to be fetched from a messenger.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LateFile {
+    pub reference: String,
+    pub name: String,
+    pub size: u64,
+}
+
+/// Where a message came from. `channels.proto` explains the fields.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MessageOrigin {
     pub channel: Arc<str>,
     /// The channel's own id of the message. May be empty.
@@ -55,11 +88,38 @@ pub struct MessageOrigin {
     pub sender_check: SenderCheck,
     /// The sender has started several conversations in a row that no agent has taken.
     pub may_be_robot: bool,
-    /// Facts that only this channel has.
+    /// Texts and files that only this channel has, such as a subject.
     pub data: BTreeMap<Arc<str>, Arc<str>>,
+    pub is_from_machine: bool,
+    pub is_restored: bool,
+    pub folds_new_words: bool,
+    pub continues_conversation: bool,
+    pub old_email_date: Option<Timestamp>,
+    pub platform_time: Option<Timestamp>,
+    pub reply_window: Option<Millis>,
+    pub button: Option<PressedButton>,
+    pub late_files: Vec<LateFile>,
+    pub files_of_seq: Option<Seq>,
 }
 
 impl MessageOrigin {
+    /// Keeps the sender and the named keys of `data`, and drops all else about the message.
+    #[must_use]
+    pub fn reduced_to(&self, keys: &[&str]) -> Self {
+        let mut data = self.data.clone();
+        data.retain(|key, _| keys.contains(&&**key));
+
+        Self {
+            channel: self.channel.clone(),
+            external_id: self.external_id.clone(),
+            sender: self.sender.clone(),
+            sender_check: self.sender_check,
+            may_be_robot: self.may_be_robot,
+            data,
+            ..Self::default()
+        }
+    }
+
     /// Empty if the key is absent.
     pub fn fact(&self, key: &str) -> &str {
         self.data.get(key).map_or("", |value| value)
@@ -74,13 +134,12 @@ impl MessageOrigin {
 
     /// The reply window begins then. A platform may deliver late, and its clock may be ahead.
     pub fn written_at(&self, received_at: Timestamp) -> Timestamp {
-        let told = self.data.get(WRITTEN_AT_KEY).and_then(|millis| millis.parse().ok());
-        told.map_or(received_at, Timestamp::from_millis).min(received_at)
+        self.platform_time.unwrap_or(received_at).min(received_at)
     }
 
     pub(crate) fn window_closes_at(&self, received_at: Timestamp) -> Option<Timestamp> {
-        let window = self.data.get(WINDOW_KEY).filter(|_| !self.data.contains_key(FILES_OF_KEY))?;
-        Some(self.written_at(received_at) + Millis::new(window.parse().ok()?))
+        let window = self.reply_window.filter(|_| self.files_of_seq.is_none())?;
+        Some(self.written_at(received_at) + window)
     }
 }
 

@@ -40,12 +40,10 @@ pub(crate) use input_checks::{check_contact_details, check_message_content, chec
 pub use input_checks::{check_subject, is_valid_channel_name};
 pub use links::{GroupStep, LinkKind, LinkedConversation, NewLink};
 pub use messages::{
-    Activity, Attachment, MessageIntent, MessageOrigin, OPENING_MESSAGE_SEQ, VisitedPages,
+    Activity, Attachment, LateFile, MessageIntent, MessageOrigin, MessageSource,
+    OPENING_MESSAGE_SEQ, PressedButton, RuleVariant, VisitedPages,
 };
-pub use messenger_facts::{
-    BUTTON_KEY, ECHO_PREFIX, FILES_OF_KEY, QUOTED_SEQ_KEY, REFERRAL_KEYS, WINDOW_KEY,
-    WRITTEN_AT_KEY, is_messenger,
-};
+pub use messenger_facts::{QUOTED_SEQ_KEY, REFERRAL_KEYS, is_messenger};
 pub use openings::{
     AcceptedInvitation, ConversationHistory, CopiedMessage, HistoricMessage, ImportRun,
     LinkedOpening, ReceivedMessage, StaffOpening, StartRequest,

@@ -4,7 +4,7 @@
 use super::assistant::AssistantOutcome;
 use super::customer::{CompanyFacts, ContactDetails, SignedCustomer};
 use super::links::NewLink;
-use super::messages::{Attachment, MessageOrigin, VisitedPages};
+use super::messages::{Attachment, MessageOrigin, MessageSource, VisitedPages};
 use super::outcome::Outcome;
 use crate::ids::{ClientMsgId, QueueId, Seq};
 use crate::principal::Participant;
@@ -98,11 +98,14 @@ pub struct StaffOpening {
     pub attachments: Vec<Attachment>,
     /// The customer's address in a messenger.
     pub recipient: Option<String>,
+    /// Only the courier sets it, for a template or an echo.
+    pub source: Option<MessageSource>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CopiedMessage {
-    pub id: ClientMsgId,
+    /// `None` for the message of a forward, which quotes several.
+    pub original_seq: Option<Seq>,
     pub text: Arc<str>,
     /// The desk replaces the originals with files of the new conversation.
     pub attachments: Vec<Attachment>,

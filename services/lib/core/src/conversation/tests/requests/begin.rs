@@ -117,20 +117,17 @@ fn thanks_that_may_be_consent_reach_a_person() {
 #[test]
 fn email_is_judged_with_its_subject_and_its_folded_words() {
     for (subject, text, folds_new_words, stays_resolved) in [
-        ("AW: Order 7", "Danke!", "", true),
-        ("Réponse automatique : Order 7", "Je suis absente du bureau", "", true),
-        ("Out of office: please deliver next door", "Thanks", "", false),
-        ("Automatic reply: Order 7", "Cancel it", "", false),
-        ("Cancel order 8", "Thanks", "", false),
-        ("Re: Order 7", "Thanks", "true", false),
+        ("AW: Order 7", "Danke!", false, true),
+        ("Réponse automatique : Order 7", "Je suis absente du bureau", false, true),
+        ("Out of office: please deliver next door", "Thanks", false, false),
+        ("Automatic reply: Order 7", "Cancel it", false, false),
+        ("Cancel order 8", "Thanks", false, false),
+        ("Re: Order 7", "Thanks", true, false),
     ] {
         let mut chat = resolved_with("Done");
         let mut email = ReceivedMessage { text: text.into(), ..received_email("second") };
-        email.origin.data = [
-            ("subject".into(), subject.into()),
-            (email_facts::FOLDS_NEW_WORDS.into(), folds_new_words.into()),
-        ]
-        .into();
+        email.origin.data = [("subject".into(), subject.into())].into();
+        email.origin.folds_new_words = folds_new_words;
 
         chat.run_command(&visitor_origin(), &Command::ReceiveMessage(email.into()));
 
