@@ -15,14 +15,14 @@ from desk_bench import Caller
 
 # Ten minutes for 100,000 conversations.
 TARGET_SECONDS_EACH, TARGET_MIB, TARGET_SLOWDOWN = 0.006, 300, 2
-STAND_INS = Path(__file__).resolve().parents[1] / "tests/browser/support/old-desks/index.mjs"
+STAND_INS = Path(__file__).resolve().parents[1] / "tests/browser/support/import-sources/index.mjs"
 
 
 @contextmanager
-def running_old_desk(kind, conversations):
+def running_import_source(kind, conversations):
     options = {"conversations": conversations, "messages": 10, "customers": conversations // 5, "filesEvery": 100}
-    script = f"""const {{ startOldDesk }} = await import("{STAND_INS.as_uri()}");
-        console.log(JSON.stringify((await startOldDesk("{kind}", {json.dumps(options)})).login));"""
+    script = f"""const {{ startImportSource }} = await import("{STAND_INS.as_uri()}");
+        console.log(JSON.stringify((await startImportSource("{kind}", {json.dumps(options)})).login));"""
     # A real desk takes no CPU time from the chats.
     with subprocess.Popen(["nice", "node", "--input-type=module", "-e", script], stdout=subprocess.PIPE) as process:
         try:
@@ -48,7 +48,7 @@ def main(build, conversations="100000", kind="zendesk"):
     total, beside = int(conversations), []
     # The agents sign in again for each round, and a real password check takes 19 MiB.
     frontdesk = running_server(Path(build), ONE_PROCESS, settings=CHEAP_PASSWORDS)
-    with frontdesk as server, running_old_desk(kind, total) as login:
+    with frontdesk as server, running_import_source(kind, total) as login:
         api = Caller(server, server.administrator())
         alone = statistics.median(measure_chats(server) for _ in range(3))
 

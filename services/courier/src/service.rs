@@ -8,7 +8,7 @@ use crate::email::incoming::IncomingEmailService;
 use crate::email::outgoing::OutgoingEmailService;
 use crate::follow::{CourierJob, Follower};
 use crate::health::HealthMonitor;
-use crate::import::OldDeskService;
+use crate::import::ImportSourceService;
 use crate::inbox::InboxJob;
 use crate::push::PushJob;
 use crate::reports::ReportSumRenewal;
@@ -42,7 +42,7 @@ pub fn start_courier(
         outgoing_email: outgoing_email.clone(),
     });
     let websites = Arc::new(WebsiteFetcher::new(client.clone()));
-    let old_desks = Arc::new(OldDeskService::new(client.clone()));
+    let import_sources = Arc::new(ImportSourceService::new(client.clone()));
     let search = Arc::new(SearchService::new(&context));
     let incoming_email = Arc::new(IncomingEmailService::new(&context, client.clone())?);
     let channels = Arc::new(ChannelEngine::new(&context)?);
@@ -76,7 +76,7 @@ pub fn start_courier(
         trials: Arc::new(TrialService(context)),
         search,
         websites,
-        old_desks,
+        import_sources,
         outgoing_email,
         incoming_email,
         channels,

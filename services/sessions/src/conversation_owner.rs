@@ -11,9 +11,9 @@ use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::CommandEnvelope;
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId};
 use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::command_reply::CommandReplyFuture;
 use frontdesk_rpc::api::sessions::{
-    CommandReplyFuture, ConversationOwner, EventPage, EventPageQuery, GatewayAttachReply,
-    GatewayAttachRequest,
+    ConversationOwner, EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
 };
 use frontdesk_telemetry::traces;
 use std::time::Duration;

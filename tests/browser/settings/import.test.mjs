@@ -7,8 +7,8 @@ import { after, before, test } from "node:test";
 import { callApi } from "@frontdesk/client/api";
 import { expectEventually, expectGoodPage, launchBrowser, openPage, retryUntilPassing } from "../support/browser.mjs";
 import { startFrontdesk } from "../support/frontdesk.mjs";
-import { FIRST_NUMBER } from "../support/old-desks/history.mjs";
-import { startOldDesk } from "../support/old-desks/index.mjs";
+import { FIRST_NUMBER } from "../support/import-sources/history.mjs";
+import { startImportSource } from "../support/import-sources/index.mjs";
 import { click, signIn } from "../support/user-actions.mjs";
 
 /** The forms of all four are tested in start-dialog.test.tsx. */
@@ -25,7 +25,7 @@ before(async () => {
   browser = await launchBrowser();
   for (const name of DESKS) {
     const frontdesk = await startFrontdesk();
-    const old = await startOldDesk(name.toLowerCase().replace(" ", ""), HISTORY);
+    const old = await startImportSource(name.toLowerCase().replace(" ", ""), HISTORY);
     const { token } = await callApi({ baseUrl: frontdesk.listen }, "SignIn", frontdesk.loginOf("supervisor"));
     const call = (method, request = {}) => callApi({ baseUrl: frontdesk.listen, token }, method, request);
     moves[name] = { frontdesk, old, token, call };

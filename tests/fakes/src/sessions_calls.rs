@@ -15,11 +15,12 @@ use frontdesk_core::principal::{Audience, Principal, UserRole};
 use frontdesk_proto::ApiError;
 use frontdesk_proto::convert::{encode_event, event_to_proto};
 use frontdesk_proto::v1::ServerFrame;
+use frontdesk_rpc::api::command_reply::CommandReplyFuture;
 use frontdesk_rpc::api::sessions::{
-    CommandReplyFuture, ConversationFilter, ConversationOwner, ConversationPageStart,
-    ConversationSummaryPage, EventPage, EventPageEntry, EventPageQuery, FollowedEvent,
-    FollowedEventPage, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions,
-    StatisticsRecordPage, TimerPage,
+    ConversationFilter, ConversationOwner, ConversationPageStart, ConversationSummaryPage,
+    EventPage, EventPageEntry, EventPageQuery, FollowedEvent, FollowedEventPage,
+    GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions, StatisticsRecordPage,
+    TimerPage,
 };
 use prost::Message as _;
 use std::cmp::Reverse;

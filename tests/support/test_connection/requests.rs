@@ -30,7 +30,6 @@ pub fn new_note(conversation: &str, text: &str) -> AddNote {
     let conversation_id = conversation.to_owned();
     let text = text.to_owned();
     AddNote { conversation_id, client_msg_id: new_uuid(), text, ..AddNote::default() }
-        ..Default::default()
 }
 
 /// The text of an event; `None` when it is not a message.

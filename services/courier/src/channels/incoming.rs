@@ -8,7 +8,7 @@ use crate::conversations::{Arrival, hash_fields, hashed_message_id, visitor_orig
 use frontdesk_core::conversation::{
     Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_EMAIL_BYTES,
     MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, MessageSource, PressedButton,
-    QUOTED_SEQ_KEY, REFERRAL_KEYS, ReceivedMessage, SenderCheck, StaffOpening, StartRequest,
+    QUOTED_SEQ_KEY, REFERRAL_KEYS, ReceivedMessage, StaffOpening, StartRequest,
 };
 use frontdesk_core::files::file_name::changes_text_direction;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};

@@ -1,7 +1,6 @@
 //! Keeps the channels of the sites that this courier owns, and answers the calls about them.
 
 use super::channel::{Channel, UNREADABLE_SECRETS, subscriber_name};
-use super::downloads::LATE_FILES_KEY;
 use super::incoming::count_item;
 use crate::follow::{
     BatchOutcome, CourierJob, EventBatch, FailureStreak, NextCall, Pace, Subscriber,

@@ -1,10 +1,10 @@
 //! Makes the requests to an old desk. A token must never reach another origin than its own: not by
 //! a redirect, a link to the next page, or the address of a file.
 
-use super::rate_limits::OldDeskHolds;
+use super::rate_limits::ImportSourceHolds;
 use frontdesk_core::time::Millis;
-use frontdesk_desk_core::import_jobs::OldDeskFailure;
-use frontdesk_desk_rpc::old_desks::{OldDeskAccess, OldDeskCredential};
+use frontdesk_desk_core::import_jobs::ImportSourceFailure;
+use frontdesk_desk_rpc::import_sources::{ImportSourceAccess, ImportSourceCredential};
 use frontdesk_proto::v1;
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError, read_limited_body};
 use reqwest::header::{ACCEPT, CONTENT_TYPE};
@@ -21,19 +21,23 @@ const FILE_TIMEOUT: Duration = Duration::from_secs(180);
 const FORM_TYPE: &str = "application/x-www-form-urlencoded";
 const JSON_TYPE: &str = "application/json";
 
-pub(super) struct OldDeskClient {
+pub(super) struct ImportSourceClient {
     pub(super) login: v1::ImportLogin,
-    credentials: Vec<OldDeskCredential>,
+    credentials: Vec<ImportSourceCredential>,
     http: OutboundClient,
-    holds: OldDeskHolds,
+    holds: ImportSourceHolds,
 }
 
-impl OldDeskClient {
-    pub(super) fn new(http: OutboundClient, holds: OldDeskHolds, access: OldDeskAccess) -> Self {
+impl ImportSourceClient {
+    pub(super) fn new(
+        http: OutboundClient,
+        holds: ImportSourceHolds,
+        access: ImportSourceAccess,
+    ) -> Self {
         Self { login: access.login, credentials: access.credentials, http, holds }
     }
 
-    pub(super) async fn get_json(&self, address: &str) -> Result<Value, OldDeskFailure> {
+    pub(super) async fn get_json(&self, address: &str) -> Result<Value, ImportSourceFailure> {
         let mut url = self.resolve_address(address)?;
         for _ in 0..=MAX_REDIRECTS {
             let response = self.get_within_rate_limit(&url).await?;
@@ -45,7 +49,7 @@ impl OldDeskClient {
         Err(unusable("too many redirects"))
     }
 
-    async fn get_within_rate_limit(&self, url: &Url) -> Result<Response, OldDeskFailure> {
+    async fn get_within_rate_limit(&self, url: &Url) -> Result<Response, ImportSourceFailure> {
         for _ in 0..MAX_ATTEMPTS {
             self.holds.wait_for_login(&self.login).await?;
             let response = self.send(self.start_api_request(Method::GET, url)?).await?;
@@ -54,7 +58,7 @@ impl OldDeskClient {
                 None => return Ok(response),
             }
         }
-        Err(OldDeskFailure::Busy { retry_after: None })
+        Err(ImportSourceFailure::Busy { retry_after: None })
     }
 
     /// Follows no redirect, because the body may hold a secret.
@@ -62,7 +66,7 @@ impl OldDeskClient {
         &self,
         address: &str,
         fields: &[(&str, &str)],
-    ) -> Result<Value, OldDeskFailure> {
+    ) -> Result<Value, ImportSourceFailure> {
         let body = form_urlencoded::Serializer::new(String::new()).extend_pairs(fields).finish();
         let request = self.start_api_request(Method::POST, &self.resolve_address(address)?)?;
         read_json(self.send(request.header(CONTENT_TYPE, FORM_TYPE).body(body)).await?).await
@@ -73,7 +77,7 @@ impl OldDeskClient {
         mut url: Url,
         needs_token: &(dyn Fn(&Url) -> bool + Sync),
         max_bytes: usize,
-    ) -> Result<Vec<u8>, OldDeskFailure> {
+    ) -> Result<Vec<u8>, ImportSourceFailure> {
         // Another host must not lead back to a private file of the old desk.
         let mut has_token = true;
         for _ in 0..=MAX_REDIRECTS {
@@ -88,7 +92,7 @@ impl OldDeskClient {
             match find_redirect(&url, &response) {
                 Some(next) => url = next,
                 None if response.status() == 401 && !has_token => {
-                    return Err(OldDeskFailure::Status(401));
+                    return Err(ImportSourceFailure::Status(401));
                 }
                 None => return read_body(response, max_bytes).await,
             }
@@ -97,7 +101,7 @@ impl OldDeskClient {
     }
 
     /// A path is appended to the old desk's address.
-    pub(super) fn resolve_address(&self, address: &str) -> Result<Url, OldDeskFailure> {
+    pub(super) fn resolve_address(&self, address: &str) -> Result<Url, ImportSourceFailure> {
         let base = if address.starts_with('/') { self.login.url.as_str() } else { "" };
         let url = Url::parse(&format!("{base}{address}")).ok();
         url.filter(|url| matches!(url.scheme(), "http" | "https"))
@@ -113,7 +117,7 @@ impl OldDeskClient {
         &self,
         method: Method,
         url: &Url,
-    ) -> Result<RequestBuilder, OldDeskFailure> {
+    ) -> Result<RequestBuilder, ImportSourceFailure> {
         if !self.is_own_origin(url) {
             let origin = url.origin().ascii_serialization();
             return Err(unusable(&format!("it refers to {origin}, which must not get the token")));
@@ -130,7 +134,7 @@ impl OldDeskClient {
         own.fold(request, |request, own| request.header(&own.header, &own.value))
     }
 
-    async fn send(&self, request: RequestBuilder) -> Result<Response, OldDeskFailure> {
+    async fn send(&self, request: RequestBuilder) -> Result<Response, ImportSourceFailure> {
         self.http.fetch_response(request).await.map_err(to_failure)
     }
 }
@@ -148,7 +152,7 @@ fn find_redirect(url: &Url, response: &Response) -> Option<Url> {
     url.join(location?).ok()
 }
 
-async fn read_json(response: Response) -> Result<Value, OldDeskFailure> {
+async fn read_json(response: Response) -> Result<Value, ImportSourceFailure> {
     let body = read_body(response, MAX_JSON_BYTES).await?;
     // One stray byte must not cost a whole page.
     serde_json::from_str(&replace_lone_surrogates(&String::from_utf8_lossy(&body)))
@@ -176,15 +180,15 @@ fn replace_lone_surrogates(json: &str) -> String {
     repaired
 }
 
-async fn read_body(response: Response, max_bytes: usize) -> Result<Vec<u8>, OldDeskFailure> {
+async fn read_body(response: Response, max_bytes: usize) -> Result<Vec<u8>, ImportSourceFailure> {
     match response.status().as_u16() {
         200..300 => read_limited_body(response, max_bytes).await.map_err(to_failure),
-        401 => Err(OldDeskFailure::TokenRejected),
+        401 => Err(ImportSourceFailure::TokenRejected),
         _ if is_busy(&response) => {
-            Err(OldDeskFailure::Busy { retry_after: read_retry_after(&response) })
+            Err(ImportSourceFailure::Busy { retry_after: read_retry_after(&response) })
         }
-        status @ (408 | 500..) => Err(OldDeskFailure::Unreachable(format!("status {status}"))),
-        status => Err(OldDeskFailure::Status(status)),
+        status @ (408 | 500..) => Err(ImportSourceFailure::Unreachable(format!("status {status}"))),
+        status => Err(ImportSourceFailure::Status(status)),
     }
 }
 
@@ -207,15 +211,15 @@ fn read_retry_after(response: &Response) -> Option<Millis> {
     Some(Millis::from_secs(u32::try_from(seconds?).ok()?.into()))
 }
 
-fn unusable(reason: &str) -> OldDeskFailure {
-    OldDeskFailure::Unusable(reason.into())
+fn unusable(reason: &str) -> ImportSourceFailure {
+    ImportSourceFailure::Unusable(reason.into())
 }
 
-fn to_failure(error: OutboundError) -> OldDeskFailure {
+fn to_failure(error: OutboundError) -> ImportSourceFailure {
     match error {
-        OutboundError::RejectedAddress => OldDeskFailure::PrivateAddress,
+        OutboundError::RejectedAddress => ImportSourceFailure::PrivateAddress,
         OutboundError::UnusableAnswer => unusable("the answer is too large"),
-        OutboundError::Unreachable(cause) => OldDeskFailure::Unreachable(cause),
-        other => OldDeskFailure::Unreachable(other.to_string()),
+        OutboundError::Unreachable(cause) => ImportSourceFailure::Unreachable(cause),
+        other => ImportSourceFailure::Unreachable(other.to_string()),
     }
 }

@@ -1,9 +1,9 @@
 //! Tests of the requests to an old desk, against servers on this machine.
 
-use super::client::OldDeskClient;
+use super::client::ImportSourceClient;
 use frontdesk_core::time::Millis;
-use frontdesk_desk_core::import_jobs::OldDeskFailure;
-use frontdesk_desk_rpc::old_desks::{OldDeskAccess, OldDeskCredential};
+use frontdesk_desk_core::import_jobs::ImportSourceFailure;
+use frontdesk_desk_rpc::import_sources::{ImportSourceAccess, ImportSourceCredential};
 use frontdesk_proto::v1;
 use frontdesk_runtime::outbound::OutboundClient;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -16,7 +16,7 @@ async fn start_server(head: &str, body: Option<&'static str>) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
     let head = format!("HTTP/1.1 {head}\r\nconnection: close\r\n\r\n");
-    frontdesk_runtime::tasks::spawn("test.old_desk", async move {
+    frontdesk_runtime::tasks::spawn("test.import_source", async move {
         while let Ok((mut socket, _)) = listener.accept().await {
             let mut request = String::new();
             while !request.ends_with("\r\n\r\n") {
@@ -29,15 +29,15 @@ async fn start_server(head: &str, body: Option<&'static str>) -> String {
     address
 }
 
-fn client_of(url: &str) -> OldDeskClient {
+fn client_of(url: &str) -> ImportSourceClient {
     let http = OutboundClient::new(vec!["127.0.0.0/8".parse().unwrap()], None).unwrap();
     let login = v1::ImportLogin { url: url.into(), ..Default::default() };
     let credential =
-        OldDeskCredential { url: url.into(), header: "key".into(), value: TOKEN.into() };
-    OldDeskClient::new(
+        ImportSourceCredential { url: url.into(), header: "key".into(), value: TOKEN.into() };
+    ImportSourceClient::new(
         http,
         Default::default(),
-        OldDeskAccess { login, credentials: vec![credential] },
+        ImportSourceAccess { login, credentials: vec![credential] },
     )
 }
 
@@ -66,7 +66,7 @@ async fn import_follows_no_link_of_the_api_to_another_origin() {
     let desk = client_of(&start_server(&format!("302 Found\r\nlocation: {other}"), None).await);
 
     for address in ["/tickets", other.as_str()] {
-        assert!(matches!(desk.get_json(address).await, Err(OldDeskFailure::Unusable(_))));
+        assert!(matches!(desk.get_json(address).await, Err(ImportSourceFailure::Unusable(_))));
     }
 }
 
@@ -82,7 +82,7 @@ async fn rate_limit_is_read_in_each_form() {
         let answer = client_of(&start_server(&head, None).await).get_json("/").await;
 
         let retry_after = Some(Millis::from_secs(30));
-        assert_eq!(answer, Err(OldDeskFailure::Busy { retry_after }), "{header}");
+        assert_eq!(answer, Err(ImportSourceFailure::Busy { retry_after }), "{header}");
     }
 }
 

@@ -7,106 +7,107 @@ mod client;
 mod client_tests;
 mod rate_limits;
 
-use adapter::{OldDeskAdapter, OldDeskResult};
+use adapter::{ImportSourceAdapter, ImportSourceResult};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use client::OldDeskClient;
-use frontdesk_desk_core::import_jobs::{ImportKind, OldDeskFailure};
-use frontdesk_desk_rpc::old_desks::{
-    OldDeskAccess, OldDeskFile, OldDeskPage, OldDeskRecords, OldDesks,
+use client::ImportSourceClient;
+use frontdesk_desk_core::import_jobs::{ImportKind, ImportSourceFailure};
+use frontdesk_desk_rpc::import_sources::{
+    ImportSourceAccess, ImportSourceFile, ImportSourcePage, ImportSourceRecords, ImportSources,
 };
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::outbound::OutboundClient;
-use rate_limits::OldDeskHolds;
+use rate_limits::ImportSourceHolds;
 use serde_json::Value;
 
-pub(crate) struct OldDeskService {
+pub(crate) struct ImportSourceService {
     http: OutboundClient,
-    holds: OldDeskHolds,
+    holds: ImportSourceHolds,
 }
 
-impl OldDeskService {
+impl ImportSourceService {
     pub(crate) fn new(http: OutboundClient) -> Self {
-        Self { http, holds: OldDeskHolds::default() }
+        Self { http, holds: ImportSourceHolds::default() }
     }
 
     fn connect(
         &self,
-        access: OldDeskAccess,
-    ) -> Result<(&'static dyn OldDeskAdapter, OldDeskClient), ApiError> {
+        access: ImportSourceAccess,
+    ) -> Result<(&'static dyn ImportSourceAdapter, ImportSourceClient), ApiError> {
         let unknown = || ApiError::invalid_field("login.source", "is unknown");
         let adapter = adapters::find_adapter(access.login.source()).ok_or_else(unknown)?;
-        Ok((adapter, OldDeskClient::new(self.http.clone(), self.holds.clone(), access)))
+        Ok((adapter, ImportSourceClient::new(self.http.clone(), self.holds.clone(), access)))
     }
 }
 
 #[async_impl]
-impl OldDesks for OldDeskService {
-    async fn authorize_at_old_desk(
+impl ImportSources for ImportSourceService {
+    async fn authorize_at_import_source(
         &self,
         login: v1::ImportLogin,
-    ) -> Result<OldDeskResult<OldDeskAccess>, ApiError> {
-        let (adapter, client) = self.connect(OldDeskAccess { login, credentials: Vec::new() })?;
+    ) -> Result<ImportSourceResult<ImportSourceAccess>, ApiError> {
+        let (adapter, client) =
+            self.connect(ImportSourceAccess { login, credentials: Vec::new() })?;
         let credentials = adapter.authorize(&client).await;
-        Ok(credentials.map(|credentials| OldDeskAccess { login: client.login, credentials }))
+        Ok(credentials.map(|credentials| ImportSourceAccess { login: client.login, credentials }))
     }
 
-    async fn preview_old_desk(
+    async fn preview_import_source(
         &self,
-        access: OldDeskAccess,
-    ) -> Result<OldDeskResult<v1::ImportPreview>, ApiError> {
+        access: ImportSourceAccess,
+    ) -> Result<ImportSourceResult<v1::ImportPreview>, ApiError> {
         let (adapter, client) = self.connect(access)?;
         Ok(adapter.read_preview(&client).await)
     }
 
-    async fn list_old_desk_page(
+    async fn list_import_source_page(
         &self,
-        access: OldDeskAccess,
+        access: ImportSourceAccess,
         kind: ImportKind,
         cursor: Option<String>,
-    ) -> Result<OldDeskResult<OldDeskPage>, ApiError> {
+    ) -> Result<ImportSourceResult<ImportSourcePage>, ApiError> {
         let (adapter, client) = self.connect(access)?;
         Ok(adapter.list_page(&client, kind, cursor.as_deref()).await)
     }
 
-    async fn read_old_desk_item(
+    async fn read_import_source_item(
         &self,
-        access: OldDeskAccess,
+        access: ImportSourceAccess,
         kind: ImportKind,
         item: &Value,
         page_context: &Value,
-    ) -> Result<OldDeskResult<OldDeskRecords>, ApiError> {
+    ) -> Result<ImportSourceResult<ImportSourceRecords>, ApiError> {
         let (adapter, client) = self.connect(access)?;
         Ok(adapter.read_item(&client, kind, item, page_context).await)
     }
 
-    async fn fetch_old_desk_file(
+    async fn fetch_import_source_file(
         &self,
-        access: OldDeskAccess,
+        access: ImportSourceAccess,
         url: &str,
         max_bytes: usize,
-    ) -> Result<OldDeskResult<OldDeskFile>, ApiError> {
+    ) -> Result<ImportSourceResult<ImportSourceFile>, ApiError> {
         let (adapter, client) = self.connect(access)?;
         Ok(fetch_file(adapter, &client, url, max_bytes).await)
     }
 }
 
 async fn fetch_file(
-    adapter: &dyn OldDeskAdapter,
-    client: &OldDeskClient,
+    adapter: &dyn ImportSourceAdapter,
+    client: &ImportSourceClient,
     address: &str,
     max_bytes: usize,
-) -> OldDeskResult<OldDeskFile> {
+) -> ImportSourceResult<ImportSourceFile> {
     if address.starts_with("data:") {
         let bytes = address.split_once(";base64,").and_then(|(_, text)| STANDARD.decode(text).ok());
-        let damaged = || OldDeskFailure::Unusable("a pasted picture is damaged".into());
-        return Ok(OldDeskFile { bytes: bytes.ok_or_else(damaged)? });
+        let damaged = || ImportSourceFailure::Unusable("a pasted picture is damaged".into());
+        return Ok(ImportSourceFile { bytes: bytes.ok_or_else(damaged)? });
     }
 
     let url = client.resolve_address(address)?;
     let needs_token = |url: &url::Url| adapter.file_needs_token(url);
     let body = client.get_file(url.clone(), &needs_token, max_bytes).await?;
-    Ok(OldDeskFile { bytes: adapter.decode_file(&url, body)? })
+    Ok(ImportSourceFile { bytes: adapter.decode_file(&url, body)? })
 }

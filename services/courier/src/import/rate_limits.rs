@@ -2,7 +2,7 @@
 //! again after each limit, and might never end. The job waits out the long ones.
 
 use frontdesk_core::time::Millis;
-use frontdesk_desk_core::import_jobs::OldDeskFailure;
+use frontdesk_desk_core::import_jobs::ImportSourceFailure;
 use frontdesk_proto::v1;
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
@@ -18,15 +18,15 @@ const MAX_HOLD: Duration = Duration::from_secs(60);
 
 /// The time until which each login must make no request.
 #[derive(Clone, Default)]
-pub(super) struct OldDeskHolds(Arc<Mutex<HashMap<[u8; 32], Instant>>>);
+pub(super) struct ImportSourceHolds(Arc<Mutex<HashMap<[u8; 32], Instant>>>);
 
-impl OldDeskHolds {
+impl ImportSourceHolds {
     /// Fails if the wait is too long for a call.
     pub(super) fn hold_login(
         &self,
         login: &v1::ImportLogin,
         wait: Millis,
-    ) -> Result<(), OldDeskFailure> {
+    ) -> Result<(), ImportSourceFailure> {
         let now = Instant::now();
         let mut holds = self.0.lock();
         holds.retain(|_, until| *until > now);
@@ -39,7 +39,7 @@ impl OldDeskHolds {
     pub(super) async fn wait_for_login(
         &self,
         login: &v1::ImportLogin,
-    ) -> Result<(), OldDeskFailure> {
+    ) -> Result<(), ImportSourceFailure> {
         loop {
             let now = Instant::now();
             let until = self.0.lock().get(&hash_login(login)).copied();
@@ -51,9 +51,9 @@ impl OldDeskHolds {
     }
 }
 
-fn check_wait(wait: Duration) -> Result<(), OldDeskFailure> {
+fn check_wait(wait: Duration) -> Result<(), ImportSourceFailure> {
     if wait > MAX_WAIT {
-        return Err(OldDeskFailure::Busy { retry_after: Some(wait.into()) });
+        return Err(ImportSourceFailure::Busy { retry_after: Some(wait.into()) });
     }
     Ok(())
 }

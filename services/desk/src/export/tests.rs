@@ -76,7 +76,7 @@ async fn long_canned_reply_keeps_its_text() {
 }
 
 #[tokio::test]
-async fn article_follows_the_old_desk_until_the_team_edits_it() {
+async fn article_follows_the_import_source_until_the_team_edits_it() {
     let api = TestApi::start().await;
     let titled = |title: &str| {
         let texts = json!([{ "language": "en-US", "title": title }]);

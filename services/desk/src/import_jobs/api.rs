@@ -1,12 +1,14 @@
 //! The calls that start, watch and end import jobs. No answer may contain a token.
 
-use super::settings::{ImportSettings, name_old_desk, parse_login, parse_targets, parse_token};
+use super::settings::{
+    ImportSettings, name_import_source, parse_login, parse_targets, parse_token,
+};
 use super::store::{IMPORTS, REPORT_PAGE_LINES, StoredImport, import_job_id};
 use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::error::DeskError;
 use crate::import::ImportTargets;
 use frontdesk_core::problem;
-use frontdesk_desk_core::import_jobs::{ImportPhase, ImportProgress, OldDeskFailure};
+use frontdesk_desk_core::import_jobs::{ImportPhase, ImportProgress, ImportSourceFailure};
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
@@ -31,9 +33,9 @@ async fn preview_import(
     let (agents, inboxes) =
         previous.map(|job| (job.settings.agents, job.settings.inboxes)).unwrap_or_default();
 
-    let courier = &call.courier.old_desks;
-    let access = courier.authorize_at_old_desk(login).await?.map_err(blame_login)?;
-    let mut preview = courier.preview_old_desk(access).await?.map_err(blame_login)?;
+    let courier = &call.courier.import_sources;
+    let access = courier.authorize_at_import_source(login).await?.map_err(blame_login)?;
+    let mut preview = courier.preview_import_source(access).await?.map_err(blame_login)?;
 
     let accounts = call.desk.store.list_accounts(call.site()).await?;
     for agent in &mut preview.agents {
@@ -55,9 +57,9 @@ async fn preview_import(
     Ok(preview)
 }
 
-fn blame_login(failure: OldDeskFailure) -> ApiError {
+fn blame_login(failure: ImportSourceFailure) -> ApiError {
     match failure.is_about_token() {
-        true => ApiError::field_problem("login.token", &problem::old_desk_rejects_token()),
+        true => ApiError::field_problem("login.token", &problem::import_source_rejects_token()),
         false => ApiError::field_problem("login.url", &failure.to_problem()),
     }
 }
@@ -181,7 +183,7 @@ async fn get_import_report(
 }
 
 fn job_id(call: &ApiCall, login: &v1::ImportLogin) -> Uuid {
-    import_job_id(call.site(), &name_old_desk(login))
+    import_job_id(call.site(), &name_import_source(login))
 }
 
 async fn load_job(call: &ApiCall, id: &str) -> Result<StoredImport, DeskError> {

@@ -1,16 +1,18 @@
 //! Copies an old desk from the job's checkpoint on. It holds one page in memory, and the full
 //! records of one batch. Storing a record twice changes nothing, so any step may be repeated.
 
-use super::reader::OldDeskReader;
-use super::settings::name_old_desk;
+use super::reader::ImportSourceReader;
+use super::settings::name_import_source;
 use super::store::{ImportClaim, ImportRemark};
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
 use crate::import::{ImportTargets, Importer};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::audit::AuditAuthor;
-use frontdesk_desk_core::import_jobs::{ImportKind, ImportPhase, ImportProgress, OldDeskFailure};
-use frontdesk_desk_rpc::old_desks::{OldDeskPage, OldDeskRecords};
+use frontdesk_desk_core::import_jobs::{
+    ImportKind, ImportPhase, ImportProgress, ImportSourceFailure,
+};
+use frontdesk_desk_rpc::import_sources::{ImportSourcePage, ImportSourceRecords};
 use frontdesk_desk_store::desk::{DeskStoreError, Statement};
 use frontdesk_proto::v1::{self, ImportOutcome};
 use frontdesk_rpc::ApiError;
@@ -24,7 +26,7 @@ const CONCURRENT_READS: usize = 4;
 pub(super) enum CopyError {
     /// Pauses the job.
     #[from]
-    OldDesk(OldDeskFailure),
+    Source(ImportSourceFailure),
     /// The job is tried again soon.
     #[from(ApiError, DeskStoreError)]
     Storing(DeskError),
@@ -34,7 +36,7 @@ struct DeskCopier<'a> {
     context: &'a FeatureDeps,
     targets: &'a ImportTargets,
     claim: &'a ImportClaim,
-    reader: OldDeskReader<'a>,
+    reader: ImportSourceReader<'a>,
     /// An interrupted attempt of the first run may have stored records of this page.
     is_repeating_page: bool,
     /// They are stored with the next checkpoint.
@@ -42,12 +44,12 @@ struct DeskCopier<'a> {
     timed_until: Timestamp,
 }
 
-pub(super) async fn copy_old_desk(
+pub(super) async fn copy_import_source(
     context: &FeatureDeps,
     targets: &ImportTargets,
     claim: &ImportClaim,
 ) -> Result<(), CopyError> {
-    let reader = OldDeskReader::new(context, claim);
+    let reader = ImportSourceReader::new(context, claim);
     let totals = reader.read_preview().await?.counts;
     for (kind, tally) in &mut claim.progress.lock().tallies {
         let name = kind.to_string();
@@ -95,16 +97,16 @@ impl DeskCopier<'_> {
         &mut self,
         kind: ImportKind,
         cursor: Option<String>,
-    ) -> Result<OldDeskPage, OldDeskFailure> {
+    ) -> Result<ImportSourcePage, ImportSourceFailure> {
         let may_be_absent = cursor.is_none() && kind != ImportKind::Conversations;
         match self.reader.list_page(kind, cursor.clone()).await {
             // The account's plan may lack a help centre, for example.
-            Err(failure @ OldDeskFailure::Status(403 | 404)) if may_be_absent => {
+            Err(failure @ ImportSourceFailure::Status(403 | 404)) if may_be_absent => {
                 self.report("", ImportRemark::Rejection(format!("none were read: {failure}")));
-                Ok(OldDeskPage::default())
+                Ok(ImportSourcePage::default())
             }
             Ok(page) if cursor.is_some() && page.next_cursor == cursor => {
-                Err(OldDeskFailure::Unusable("a page names itself as the next one".into()))
+                Err(ImportSourceFailure::Unusable("a page names itself as the next one".into()))
             }
             answer => answer,
         }
@@ -149,9 +151,9 @@ impl DeskCopier<'_> {
     fn take_records(
         &mut self,
         id: &str,
-        answer: Result<OldDeskRecords, OldDeskFailure>,
+        answer: Result<ImportSourceRecords, ImportSourceFailure>,
     ) -> Vec<v1::ImportRecord> {
-        let OldDeskRecords { records, problems } = match answer {
+        let ImportSourceRecords { records, problems } = match answer {
             Ok(read) => read,
             Err(failure) => {
                 self.reject_record(id, &failure.to_string());
@@ -172,7 +174,7 @@ impl DeskCopier<'_> {
     ) -> Result<Vec<v1::ImportResult>, CopyError> {
         let job = &self.claim.job;
         let author = AuditAuthor { at: self.context.clock.now(), ..job.settings.author.clone() };
-        let source = name_old_desk(&job.settings.login);
+        let source = name_import_source(&job.settings.login);
         let importer =
             Importer::open(self.context, &job.site, author, &source, &self.reader, self.targets)
                 .await?;

@@ -6,8 +6,12 @@ use crate::feature_deps::FeatureDeps;
 use crate::import::{FileSource, MAX_FILE_BYTES};
 use bytes::Bytes;
 use frontdesk_core::time::Millis;
-use frontdesk_desk_core::import_jobs::{ImportFileHosts, ImportHost, ImportKind, OldDeskFailure};
-use frontdesk_desk_rpc::old_desks::{OldDeskAccess, OldDeskPage, OldDeskRecords, OldDesks};
+use frontdesk_desk_core::import_jobs::{
+    ImportFileHosts, ImportHost, ImportKind, ImportSourceFailure,
+};
+use frontdesk_desk_rpc::import_sources::{
+    ImportSourceAccess, ImportSourcePage, ImportSourceRecords, ImportSources,
+};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
@@ -17,25 +21,25 @@ use serde_json::Value;
 
 const MAX_JITTER_MILLIS: u64 = 250;
 
-type ReadResult<T> = Result<T, OldDeskFailure>;
+type ReadResult<T> = Result<T, ImportSourceFailure>;
 type CourierAnswer<'a, T> = BoxFuture<'a, Result<ReadResult<T>, ApiError>>;
-type CourierRequest<'a, T> = dyn Fn(OldDeskAccess) -> CourierAnswer<'a, T> + Sync + 'a;
+type CourierRequest<'a, T> = dyn Fn(ImportSourceAccess) -> CourierAnswer<'a, T> + Sync + 'a;
 
-pub(super) struct OldDeskReader<'a> {
+pub(super) struct ImportSourceReader<'a> {
     context: &'a FeatureDeps,
-    courier: &'a dyn OldDesks,
+    courier: &'a dyn ImportSources,
     claim: &'a ImportClaim,
-    access: Mutex<Option<OldDeskAccess>>,
+    access: Mutex<Option<ImportSourceAccess>>,
     file_hosts: Mutex<ImportFileHosts>,
     /// Why a file has stopped the run. The importer only passes on an `ApiError`.
-    file_failure: Mutex<Option<OldDeskFailure>>,
+    file_failure: Mutex<Option<ImportSourceFailure>>,
 }
 
-impl<'a> OldDeskReader<'a> {
+impl<'a> ImportSourceReader<'a> {
     pub(super) fn new(context: &'a FeatureDeps, claim: &'a ImportClaim) -> Self {
         Self {
             context,
-            courier: &*context.courier.old_desks,
+            courier: &*context.courier.import_sources,
             claim,
             access: Mutex::default(),
             file_hosts: Mutex::default(),
@@ -44,17 +48,17 @@ impl<'a> OldDeskReader<'a> {
     }
 
     pub(super) async fn read_preview(&self) -> ReadResult<v1::ImportPreview> {
-        let request = |access| self.courier.preview_old_desk(access);
-        self.ask_with_retries(ImportHost::OldDesk, &request).await
+        let request = |access| self.courier.preview_import_source(access);
+        self.ask_with_retries(ImportHost::Source, &request).await
     }
 
     pub(super) async fn list_page(
         &self,
         kind: ImportKind,
         cursor: Option<String>,
-    ) -> ReadResult<OldDeskPage> {
-        let request = |access| self.courier.list_old_desk_page(access, kind, cursor.clone());
-        self.ask_with_retries(ImportHost::OldDesk, &request).await
+    ) -> ReadResult<ImportSourcePage> {
+        let request = |access| self.courier.list_import_source_page(access, kind, cursor.clone());
+        self.ask_with_retries(ImportHost::Source, &request).await
     }
 
     /// The inner failure concerns only this item.
@@ -63,26 +67,27 @@ impl<'a> OldDeskReader<'a> {
         kind: ImportKind,
         item: &Value,
         page_context: &Value,
-    ) -> ReadResult<ReadResult<OldDeskRecords>> {
-        let request = |access| self.courier.read_old_desk_item(access, kind, item, page_context);
-        let answer = self.ask_with_retries(ImportHost::OldDesk, &request).await;
+    ) -> ReadResult<ReadResult<ImportSourceRecords>> {
+        let request =
+            |access| self.courier.read_import_source_item(access, kind, item, page_context);
+        let answer = self.ask_with_retries(ImportHost::Source, &request).await;
         if let Err(failure) = &answer {
             self.check_failure_is_isolated(failure).await?;
         }
         Ok(answer)
     }
 
-    pub(super) fn take_file_failure(&self) -> Option<OldDeskFailure> {
+    pub(super) fn take_file_failure(&self) -> Option<ImportSourceFailure> {
         self.file_failure.lock().take()
     }
 
     /// One broken record must not stop the run, and an outage must not cost any record.
-    async fn check_failure_is_isolated(&self, failure: &OldDeskFailure) -> ReadResult<()> {
+    async fn check_failure_is_isolated(&self, failure: &ImportSourceFailure) -> ReadResult<()> {
         match failure {
-            OldDeskFailure::TokenRejected
-            | OldDeskFailure::Status(403)
-            | OldDeskFailure::Busy { .. }
-            | OldDeskFailure::Unreachable(_) => self.read_preview().await.map(drop),
+            ImportSourceFailure::TokenRejected
+            | ImportSourceFailure::Status(403)
+            | ImportSourceFailure::Busy { .. }
+            | ImportSourceFailure::Unreachable(_) => self.read_preview().await.map(drop),
             _ => Ok(()),
         }
     }
@@ -101,7 +106,7 @@ impl<'a> OldDeskReader<'a> {
 
             let Some(wait) = failure.wait_before_retry(host, failures) else { return Err(failure) };
             match host {
-                ImportHost::OldDesk => self.hold_requests(wait, &failure).await,
+                ImportHost::Source => self.hold_requests(wait, &failure).await,
                 ImportHost::Other => tokio::time::sleep(wait.to_duration()).await,
             }
             failures += 1;
@@ -115,19 +120,19 @@ impl<'a> OldDeskReader<'a> {
         if let Some(access) = known_access {
             match await_courier(request(access)).await {
                 // A token that the adapter has obtained may have expired.
-                Err(OldDeskFailure::TokenRejected) => {}
+                Err(ImportSourceFailure::TokenRejected) => {}
                 answer => return answer,
             }
         }
 
         let login = self.claim.job.unseal_login(&self.context.desk.store);
-        let access = await_courier(self.courier.authorize_at_old_desk(login)).await?;
+        let access = await_courier(self.courier.authorize_at_import_source(login)).await?;
         *self.access.lock() = Some(access.clone());
         await_courier(request(access)).await
     }
 
     /// The wait is stored, so that the page shows it and a restart keeps it.
-    async fn hold_requests(&self, wait: Millis, reason: &OldDeskFailure) {
+    async fn hold_requests(&self, wait: Millis, reason: &ImportSourceFailure) {
         let jitter = Millis::new(rand::random_range(0..MAX_JITTER_MILLIS));
         self.claim.progress.lock().extend_wait(self.context.clock.now() + wait + jitter, reason);
 
@@ -148,19 +153,20 @@ impl<'a> OldDeskReader<'a> {
 }
 
 async fn await_courier<T>(answer: CourierAnswer<'_, T>) -> ReadResult<T> {
-    answer.await.map_err(|error| OldDeskFailure::Unreachable(error.to_string()))?
+    answer.await.map_err(|error| ImportSourceFailure::Unreachable(error.to_string()))?
 }
 
 #[async_impl]
-impl FileSource for OldDeskReader<'_> {
+impl FileSource for ImportSourceReader<'_> {
     async fn read_file(&self, file: &v1::ImportedFile) -> Result<Bytes, ApiError> {
         if self.file_hosts.lock().is_gone(&file.url) {
             return Err(ApiError::NotFound("the file's server has failed repeatedly".into()));
         }
 
         let path = file.url.strip_prefix(&self.claim.job.settings.login.url).unwrap_or(&file.url);
-        let host = if path.starts_with('/') { ImportHost::OldDesk } else { ImportHost::Other };
-        let request = |access| self.courier.fetch_old_desk_file(access, &file.url, MAX_FILE_BYTES);
+        let host = if path.starts_with('/') { ImportHost::Source } else { ImportHost::Other };
+        let request =
+            |access| self.courier.fetch_import_source_file(access, &file.url, MAX_FILE_BYTES);
         let failure = match self.ask_with_retries(host, &request).await {
             Ok(fetched) => {
                 self.file_hosts.lock().record_success(&file.url);
@@ -173,7 +179,7 @@ impl FileSource for OldDeskReader<'_> {
             *self.file_failure.lock() = Some(general);
             return Err(ApiError::unavailable("the old desk"));
         }
-        if host == ImportHost::Other && matches!(failure, OldDeskFailure::Unreachable(_)) {
+        if host == ImportHost::Other && matches!(failure, ImportSourceFailure::Unreachable(_)) {
             self.file_hosts.lock().record_outage(&file.url);
         }
         Err(ApiError::NotFound(failure.to_string()))

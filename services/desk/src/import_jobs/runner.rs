@@ -1,7 +1,7 @@
 //! One run of an import job: does the work of its phase, until the job ends or pauses.
 
-use super::copying::{CopyError, copy_old_desk};
-use super::settings::name_old_desk;
+use super::copying::{CopyError, copy_import_source};
+use super::settings::name_import_source;
 use super::store::{ImportClaim, import_job_id};
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
@@ -43,9 +43,9 @@ async fn work_on_phase(
 ) -> Result<(), DeskError> {
     let clock = &deps.clock;
     match claim.job.progress.phase {
-        ImportPhase::Running => match copy_old_desk(deps, targets, claim).await {
+        ImportPhase::Running => match copy_import_source(deps, targets, claim).await {
             Ok(()) => {}
-            Err(CopyError::OldDesk(failure)) => {
+            Err(CopyError::Source(failure)) => {
                 claim.progress.lock().pause_after(&failure, clock.now());
             }
             // A bug would fail in the same way for ever.
@@ -68,7 +68,7 @@ async fn work_on_phase(
 
 async fn take_back(deps: &FeatureDeps, claim: &ImportClaim) -> Result<(), DeskError> {
     let job = &claim.job;
-    let source = name_old_desk(&job.settings.login);
+    let source = name_import_source(&job.settings.login);
     let mut after = job.progress.cursor.as_ref().and_then(|cursor| cursor.parse().ok());
     loop {
         let page = take_back_page(deps, &job.site, &source, after).await?;

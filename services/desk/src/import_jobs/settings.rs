@@ -91,7 +91,7 @@ pub(super) fn parse_token(field: &str, pasted: &str) -> Result<String, ApiError>
 }
 
 /// All runs get the same name, also if they use different tokens.
-pub(super) fn name_old_desk(login: &v1::ImportLogin) -> String {
+pub(super) fn name_import_source(login: &v1::ImportLogin) -> String {
     match login.source() {
         v1::ImportSource::Chatwoot if !login.user.is_empty() => {
             format!("{}/app/accounts/{}", login.url, login.user)

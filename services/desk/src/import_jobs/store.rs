@@ -1,6 +1,6 @@
 //! The tables of import jobs. Each write of a run fails with `Missing` once its lease has ended.
 
-use super::settings::{ImportSettings, name_old_desk};
+use super::settings::{ImportSettings, name_import_source};
 use crate::import::derive_uuid;
 use crate::store::DeskStore;
 use crate::task_queue::{QueuedTaskKind, TaskLease, TaskOutcome};
@@ -34,8 +34,8 @@ const MAX_REPORT_TEXT_BYTES: usize = 500;
 const COLUMNS: &str = "site, id, settings, progress, tokens";
 
 /// A site has one job for each old desk.
-pub(super) fn import_job_id(site: &SiteId, old_desk: &str) -> Uuid {
-    derive_uuid(site, "job", old_desk)
+pub(super) fn import_job_id(site: &SiteId, import_source: &str) -> Uuid {
+    derive_uuid(site, "job", import_source)
 }
 
 pub(super) struct StoredImport {
@@ -58,7 +58,11 @@ impl StoredImport {
     }
 
     pub(super) fn health_subject(&self) -> HealthSubject {
-        HealthSubject::of_site(&self.site, HealthKind::Import, &name_old_desk(&self.settings.login))
+        HealthSubject::of_site(
+            &self.site,
+            HealthKind::Import,
+            &name_import_source(&self.settings.login),
+        )
     }
 
     fn secret_context(&self) -> String {
@@ -155,8 +159,8 @@ impl DeskStore {
 
     /// Ends the lease of a run, and schedules the job's next work.
     pub(super) async fn put_import_job(&self, job: &StoredImport) -> StoreResult<()> {
-        let old_desk = name_old_desk(&job.settings.login);
-        let task = IMPORTS.schedule(&job.site, &old_desk, job.progress.work_due_at());
+        let import_source = name_import_source(&job.settings.login);
+        let task = IMPORTS.schedule(&job.site, &import_source, job.progress.work_due_at());
         let upsert = sql!(
             "INSERT INTO import_jobs ({COLUMNS}, started_at)
             VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (site, id) DO UPDATE

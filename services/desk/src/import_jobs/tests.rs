@@ -9,8 +9,10 @@ use crate::test_api::TestApi;
 use crate::tests::operator_author;
 use async_trait::async_trait;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::import_jobs::{ImportKind, ImportProgress, OldDeskFailure};
-use frontdesk_desk_rpc::old_desks::{OldDeskAccess, OldDeskPage, OldDeskRecords, OldDesks};
+use frontdesk_desk_core::import_jobs::{ImportKind, ImportProgress, ImportSourceFailure};
+use frontdesk_desk_rpc::import_sources::{
+    ImportSourceAccess, ImportSourcePage, ImportSourceRecords, ImportSources,
+};
 use frontdesk_desk_store::conformance::desk::add_sites;
 use frontdesk_fakes::at_minute;
 use frontdesk_proto::convert::timestamp_to_proto;
@@ -21,49 +23,56 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use uuid::Uuid;
 
-type Answer<T> = Result<Result<T, OldDeskFailure>, ApiError>;
+type Answer<T> = Result<Result<T, ImportSourceFailure>, ApiError>;
 
 /// Has two pages of conversations. The second needs the token `fresh`, and two of its items fail.
 struct TwoPageDesk;
 
 #[async_trait]
-impl OldDesks for TwoPageDesk {
-    async fn authorize_at_old_desk(&self, login: v1::ImportLogin) -> Answer<OldDeskAccess> {
-        Ok(Ok(OldDeskAccess { login, credentials: Vec::new() }))
+impl ImportSources for TwoPageDesk {
+    async fn authorize_at_import_source(
+        &self,
+        login: v1::ImportLogin,
+    ) -> Answer<ImportSourceAccess> {
+        Ok(Ok(ImportSourceAccess { login, credentials: Vec::new() }))
     }
 
-    async fn preview_old_desk(&self, _: OldDeskAccess) -> Answer<v1::ImportPreview> {
+    async fn preview_import_source(&self, _: ImportSourceAccess) -> Answer<v1::ImportPreview> {
         Ok(Ok(v1::ImportPreview::default()))
     }
 
-    async fn list_old_desk_page(
+    async fn list_import_source_page(
         &self,
-        access: OldDeskAccess,
+        access: ImportSourceAccess,
         kind: ImportKind,
         cursor: Option<String>,
-    ) -> Answer<OldDeskPage> {
+    ) -> Answer<ImportSourcePage> {
         let (items, next_cursor) = match cursor {
             _ if kind != ImportKind::Conversations => (vec![], None),
             None => (vec![json!({ "id": 1 })], Some("2".into())),
-            _ if access.login.token != "fresh" => return Ok(Err(OldDeskFailure::TokenRejected)),
+            _ if access.login.token != "fresh" => {
+                return Ok(Err(ImportSourceFailure::TokenRejected));
+            }
             _ => {
                 (vec![json!({ "id": "gone" }), json!({ "id": "locked" }), json!({ "id": 2 })], None)
             }
         };
-        Ok(Ok(OldDeskPage { items, next_cursor, context: Value::Null }))
+        Ok(Ok(ImportSourcePage { items, next_cursor, context: Value::Null }))
     }
 
-    async fn read_old_desk_item(
+    async fn read_import_source_item(
         &self,
-        _: OldDeskAccess,
+        _: ImportSourceAccess,
         _: ImportKind,
         item: &Value,
         _: &Value,
-    ) -> Answer<OldDeskRecords> {
+    ) -> Answer<ImportSourceRecords> {
         if item["id"] == "locked" {
-            return Ok(Err(OldDeskFailure::TokenRejected));
+            return Ok(Err(ImportSourceFailure::TokenRejected));
         }
-        let Some(id) = item["id"].as_u64() else { return Ok(Err(OldDeskFailure::Status(404))) };
+        let Some(id) = item["id"].as_u64() else {
+            return Ok(Err(ImportSourceFailure::Status(404)));
+        };
         let at = Some(timestamp_to_proto(at_minute(1)));
         let conversation = v1::ImportedConversation {
             external_id: id.to_string(),
@@ -71,7 +80,7 @@ impl OldDesks for TwoPageDesk {
             ..Default::default()
         };
         let records = vec![v1::ImportRecord { record: Some(Record::Conversation(conversation)) }];
-        Ok(Ok(OldDeskRecords { records, problems: Vec::new() }))
+        Ok(Ok(ImportSourceRecords { records, problems: Vec::new() }))
     }
 }
 
@@ -82,7 +91,7 @@ fn login_at(url: &str) -> v1::ImportLogin {
 
 async fn run_job_due_at(api: &TestApi, now: Timestamp) -> v1::ImportJob {
     let mut deps = api.context.clone();
-    deps.courier.old_desks = Arc::new(TwoPageDesk);
+    deps.courier.import_sources = Arc::new(TwoPageDesk);
     let lease = deps.desk.store.claim_task_due_at(IMPORTS, now).await.unwrap();
 
     let work = run_import(deps.clone(), api.desk.import_targets.clone(), lease.clone());

@@ -9,15 +9,13 @@ use crate::feature_deps::FeatureDeps;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
-use frontdesk_desk_core::inbox::{
-    DEFAULT_LIST_SIZE, InboxReader, ListAudience, customer_waiting_since,
-};
+use frontdesk_desk_core::inbox::{DEFAULT_LIST_SIZE, InboxReader, ListAudience};
 use frontdesk_desk_core::site::queue_limit::ReadableQueues;
 use frontdesk_desk_rpc::desk_api::{ListEntry, resolve_page_limit};
 use frontdesk_desk_rpc::list_requests::{
     format_list_token, micros_to_proto, parse_list_filter, parse_list_token, sorting_from_proto,
 };
-use frontdesk_proto::convert::{summary_to_conversation_state, timestamp_to_proto};
+use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_rpc::ApiError;
@@ -176,7 +174,7 @@ pub(crate) async fn load_list_entries(
 pub(crate) fn summary_to_list_entry(summary: &ConversationSummary) -> v1::ConversationState {
     v1::ConversationState {
         preview: summary.preview.to_string(),
-        
+
         ..summary_to_conversation_state(summary, Audience::Internal)
     }
 }

@@ -3,10 +3,10 @@
 use super::store::{QueuedTaskKind, TaskLease};
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
-use frontdesk_runtime::Backoff;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_store::desk::{DeskStoreError, Statement, StoreResult};
+use frontdesk_runtime::Backoff;
 use frontdesk_runtime::Job;
 use futures::StreamExt as _;
 use std::sync::Arc;
@@ -153,5 +153,5 @@ async fn retry_later(deps: &FeatureDeps, lease: &TaskLease, error: &DeskError) {
 
 fn pause_before_retry(lease: &TaskLease) -> Millis {
     let first = lease.kind.lease.to_duration();
-Backoff::doubling(first, first * LONGEST_PAUSE_IN_LEASES).pause(lease.earlier_failures).into()
+    Backoff::doubling(first, first * LONGEST_PAUSE_IN_LEASES).pause(lease.earlier_failures).into()
 }

@@ -3,8 +3,8 @@
 
 use super::service::VisitorDataService;
 use crate::error::DeskError;
-use frontdesk_core::conversation::{ErasedReason, TimerFilter, TimerPosition};
 use crate::feature_deps::FeatureDeps;
+use frontdesk_core::conversation::{ErasedReason, TimerFilter, TimerPosition};
 use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::SiteId;

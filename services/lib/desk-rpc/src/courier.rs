@@ -2,8 +2,8 @@
 
 use crate::assistant::trials::AssistantTrials;
 use crate::channels::Channels;
+use crate::import_sources::ImportSources;
 use crate::incoming_email::IncomingEmail;
-use crate::old_desks::OldDesks;
 use crate::outgoing_email::OutgoingEmail;
 use crate::search::Search;
 use crate::staff_pushes::StaffPushes;
@@ -21,7 +21,7 @@ pub struct CourierCalls {
     pub trials: Arc<dyn AssistantTrials>,
     pub channels: Arc<dyn Channels>,
     pub websites: Arc<dyn Websites>,
-    pub old_desks: Arc<dyn OldDesks>,
+    pub import_sources: Arc<dyn ImportSources>,
     pub search: Arc<dyn Search>,
     pub outgoing_email: Arc<dyn OutgoingEmail>,
     pub incoming_email: Arc<dyn IncomingEmail>,
@@ -39,7 +39,7 @@ impl CourierCalls {
             + OutgoingEmail
             + IncomingEmail
             + Websites
-            + OldDesks
+            + ImportSources
             + AssistantTrials,
     {
         Self {
@@ -49,7 +49,7 @@ impl CourierCalls {
             trials: courier.clone(),
             channels: courier.clone(),
             websites: courier.clone(),
-            old_desks: courier.clone(),
+            import_sources: courier.clone(),
             search: courier.clone(),
             outgoing_email: courier.clone(),
             incoming_email: courier,
@@ -65,7 +65,7 @@ impl CourierCalls {
             trials: self.trials.with_deadlines(),
             channels: self.channels.with_deadlines(),
             websites: self.websites.with_deadlines(),
-            old_desks: self.old_desks.with_deadlines(),
+            import_sources: self.import_sources.with_deadlines(),
             search: self.search.with_deadlines(),
             outgoing_email: self.outgoing_email.with_deadlines(),
             incoming_email: self.incoming_email.with_deadlines(),
@@ -86,7 +86,7 @@ impl StaffPushes for AbsentCourier {}
 impl AssistantTrials for AbsentCourier {}
 impl Channels for AbsentCourier {}
 impl Websites for AbsentCourier {}
-impl OldDesks for AbsentCourier {}
+impl ImportSources for AbsentCourier {}
 impl Search for AbsentCourier {}
 impl OutgoingEmail for AbsentCourier {}
 impl IncomingEmail for AbsentCourier {}

@@ -31,7 +31,7 @@ pub fn serve_courier(roles: LocalRoles, calls: CourierCalls) -> LocalRoles {
         .add_service(calls.webhooks.into_service())
         .add_service(calls.pushes.into_service())
         .add_service(calls.websites.into_service())
-        .add_service(calls.old_desks.into_service())
+        .add_service(calls.import_sources.into_service())
         .add_service(calls.trials.into_service())
         .add_service(calls.search.into_service())
         .add_service(calls.outgoing_email.into_service())

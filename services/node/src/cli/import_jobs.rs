@@ -6,9 +6,9 @@ use std::path::PathBuf;
 #[derive(Debug, Subcommand)]
 pub(crate) enum ImportsCommand {
     /// Show what the old desk has, and where its agents and inboxes would go. Stores nothing.
-    Preview(OldDeskArgs),
+    Preview(ImportSourceArgs),
     /// Start an import, and show its progress. It goes on after Ctrl-C. A second run adds what is new.
-    Start(OldDeskArgs),
+    Start(ImportSourceArgs),
     /// List the imports with their states.
     List,
     /// Show the progress of an import until it ends. Fails if it pauses.
@@ -39,7 +39,7 @@ pub(crate) struct ImportIdArgs {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct OldDeskArgs {
+pub(crate) struct ImportSourceArgs {
     /// Product that you move from.
     #[arg(value_enum)]
     pub(crate) source: ImportSourceArgument,

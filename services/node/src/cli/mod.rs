@@ -22,7 +22,7 @@ pub(crate) use ctl::{
     CtlClusterCommand, CtlCommand, DebugPageArgs, FormatCommand, HealthListenerArgs, LogLevelArgs,
     RaftCommand, SetVotersArgs, ShardedRole, TopArgs,
 };
-pub(crate) use import_jobs::{ImportSourceArgument, ImportsCommand, OldDeskArgs};
+pub(crate) use import_jobs::{ImportSourceArgs, ImportSourceArgument, ImportsCommand};
 pub(crate) use installation::{CreateSiteArgs, DeleteSiteArgs, EncryptionCommand, SitesCommand};
 pub(crate) use people::AgentsCommand;
 pub(crate) use staffing::StaffingArgs;

@@ -7,7 +7,7 @@ use super::error::CtlError;
 use super::output::print_answer;
 use super::table::print_table;
 use super::terminal::replace_control_characters;
-use crate::cli::{ImportSourceArgument, ImportsCommand, OldDeskArgs, OutputFormat};
+use crate::cli::{ImportSourceArgs, ImportSourceArgument, ImportsCommand, OutputFormat};
 use frontdesk_proto::v1::{self, ImportJobState};
 use indicatif::ProgressBar;
 use std::path::PathBuf;
@@ -25,7 +25,7 @@ pub(super) async fn run_imports_command(
     let api = &api.with_deadline(CALL_TIMEOUT);
     let import_id = match command {
         ImportsCommand::Preview(args) => {
-            let (_, preview) = preview_old_desk(api, args).await?;
+            let (_, preview) = preview_import_source(api, args).await?;
             return print_answer(output, &preview, print_preview);
         }
         ImportsCommand::List => {
@@ -41,7 +41,7 @@ pub(super) async fn run_imports_command(
         }
         ImportsCommand::Start(args) => {
             let (login, v1::ImportPreview { agents, inboxes, .. }) =
-                preview_old_desk(api, args).await?;
+                preview_import_source(api, args).await?;
             let request = v1::StartImportRequest { login: Some(login), agents, inboxes };
             let job = call_paced(api, request).await?;
             eprintln!("Import {} runs on the server, also after Ctrl-C.", job.import_id);
@@ -77,9 +77,9 @@ fn read_token_file(path: Option<PathBuf>) -> Result<String, CtlError> {
     Ok(std::fs::read_to_string(&path).map_err(unreadable)?.trim().to_owned())
 }
 
-async fn preview_old_desk(
+async fn preview_import_source(
     api: &ApiClient,
-    args: OldDeskArgs,
+    args: ImportSourceArgs,
 ) -> Result<(v1::ImportLogin, v1::ImportPreview), CtlError> {
     let source = match args.source {
         ImportSourceArgument::Zendesk => v1::ImportSource::Zendesk,

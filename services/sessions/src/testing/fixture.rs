@@ -12,9 +12,9 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_fakes::{TestClock, at_second, start_request, test_principal};
 use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::command_reply::CommandReplyFuture;
 use frontdesk_rpc::api::sessions::{
-    CommandReplyFuture, ConversationOwner as _, EventPageQuery, GatewayAttachReply,
-    GatewayAttachRequest, Sessions as _,
+    ConversationOwner as _, EventPageQuery, GatewayAttachReply, GatewayAttachRequest, Sessions as _,
 };
 use std::sync::Arc;
 use uuid::Uuid;

@@ -17,9 +17,9 @@ use frontdesk_core::principal::{Audience, Origin, Principal};
 use frontdesk_proto::internal::DeliveryBatch;
 use frontdesk_proto::internal::delivery::Kind;
 use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::command_reply::CommandReplyFuture;
 use frontdesk_rpc::api::sessions::{
-    CommandReplyFuture, ConversationFilter, ConversationOwner as _, GatewayAttachRequest,
-    Sessions as _,
+    ConversationFilter, ConversationOwner as _, GatewayAttachRequest, Sessions as _,
 };
 use frontdesk_runtime::clock::SystemClock;
 use frontdesk_store::conformance::all_records_query;

@@ -9,7 +9,7 @@
 //! The check reads tokens and expands no macros, so it does not see what generated code uses.
 
 mod graph;
-mod known_cycles;
+
 mod rust_imports;
 mod rust_methods;
 mod rust_modules;
@@ -20,7 +20,7 @@ mod web_imports;
 
 use crate::{assert_no_violations, read_files_with_endings};
 use graph::{Import, Sources, describe_cycles};
-use known_cycles::KNOWN_CYCLES;
+
 use rust_imports::{CrateGraphs, Graphs};
 use rust_modules::{Module, crate_roots, read_crate};
 use std::collections::BTreeSet;
@@ -61,18 +61,11 @@ fn find_layer_violations(imports: &[Import], layer_of: fn(&str) -> Option<usize>
     imports.iter().filter_map(violation).collect()
 }
 
-/// Compares the cycles with the list of known ones in both directions, so the list can only shrink.
-fn find_cycle_violations(graphs: &Graphs, known: &[&str]) -> Vec<String> {
+fn find_cycle_violations(graphs: &Graphs) -> Vec<String> {
     let mut violations = Vec::new();
-
-    for (folder, edges) in graphs.iter().filter(|(folder, _)| !known.contains(&folder.as_str())) {
+    for (folder, edges) in graphs {
         let cycles = describe_cycles(edges);
         violations.extend(cycles.iter().map(|cycle| format!("cycle in {folder}:\n    {cycle}")));
-    }
-    for folder in known {
-        if graphs.get(*folder).is_none_or(|edges| describe_cycles(edges).is_empty()) {
-            violations.push(format!("{folder} has no cycle now; remove it from KNOWN_CYCLES"));
-        }
     }
     violations
 }
@@ -98,11 +91,8 @@ fn modules_form_layers() {
         let modules = read_crate(&rust, root);
         let imports = CrateGraphs::from_imports(&modules);
 
-        // `KNOWN_CYCLES` never excuses a cycle of imports between top-level modules.
-        let top_level = imports.top_level_edges();
-        violations.extend(describe_cycles(top_level));
         if root == GATEWAY_ROOT {
-            violations.extend(find_layer_violations(top_level, gateway_layer));
+            violations.extend(find_layer_violations(imports.top_level_edges(), gateway_layer));
         }
 
         // A library and a binary may share their folder, so neither may replace the other's edges.
@@ -110,7 +100,7 @@ fn modules_form_layers() {
             graphs.entry(folder).or_default().extend(edges);
         }
     }
-    violations.extend(find_cycle_violations(&graphs, KNOWN_CYCLES));
+    violations.extend(find_cycle_violations(&graphs));
 
     assert_no_violations(
         "modules must not form a cycle or point upwards. Move what both sides need into a module \

@@ -116,7 +116,7 @@ fn nested_graphs(own_code: &str, low: &str, high: &str) -> Graphs {
 }
 
 fn has_nested_cycle(own_code: &str, low: &str, high: &str) -> bool {
-    !find_cycle_violations(&nested_graphs(own_code, low, high), &[]).is_empty()
+    !find_cycle_violations(&nested_graphs(own_code, low, high)).is_empty()
 }
 
 #[test]
@@ -195,7 +195,7 @@ fn call_that_may_mean_another_method_does_not_count() {
 }
 
 #[test]
-fn known_cycles_must_be_listed_exactly() {
+fn cycle_is_reported_with_its_folder_and_its_steps() {
     let cyclic = nested_graphs("", "fn f() { Low::open() }", "impl Low { fn open() {} }");
     let layered = nested_graphs("", "", "");
 
@@ -204,12 +204,8 @@ fn known_cycles_must_be_listed_exactly() {
         "high -> low (src/outer/high/deep.rs:1: Low)",
         "low -> high (src/outer/low.rs:1: open(), added in src/outer/high/deep.rs)",
     ];
-    assert_eq!(find_cycle_violations(&cyclic, &[]), [lines.join("\n    ")]);
-    assert!(find_cycle_violations(&cyclic, &["src/outer"]).is_empty());
-    assert_eq!(
-        find_cycle_violations(&layered, &["src/outer"]),
-        ["src/outer has no cycle now; remove it from KNOWN_CYCLES"]
-    );
+    assert_eq!(find_cycle_violations(&cyclic), [lines.join("\n    ")]);
+    assert!(find_cycle_violations(&layered).is_empty());
 }
 
 #[test]

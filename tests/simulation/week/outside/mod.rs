@@ -6,8 +6,9 @@ mod platforms;
 
 pub(crate) use chat_model::{INVENTED_WORDS, MODEL_URL};
 pub(crate) use platforms::{
-    APP_PUSH_URL, APP_SECRET, OLD_DESK_COMPANIES, ORDERS_URL, PHONE_NUMBER_ID, address_in_call,
-    mark_order_of, post_telegram_update, post_whatsapp_event, press_telegram_button,
+    APP_PUSH_URL, APP_SECRET, IMPORT_SOURCE_COMPANIES, ORDERS_URL, PHONE_NUMBER_ID,
+    address_in_call, mark_order_of, post_telegram_update, post_whatsapp_event,
+    press_telegram_button,
 };
 
 use crate::week::calendar::{Seconds, now};

@@ -9,7 +9,7 @@ use frontdesk_desk_rpc::api_keys::encode_hex;
 use ring::hmac;
 use serde_json::{Value, json};
 
-pub(crate) const OLD_DESK_COMPANIES: u32 = 150;
+pub(crate) const IMPORT_SOURCE_COMPANIES: u32 = 150;
 pub(crate) const APP_SECRET: &str = "0123456789abcdef0123456789abcdef";
 pub(crate) const PHONE_NUMBER_ID: &str = "1001";
 pub(crate) const ORDERS_URL: &str = "https://shop.example/orders";
@@ -177,7 +177,7 @@ fn answer_as_zendesk(list: &str, url: &reqwest::Url) -> (u16, Value) {
         "organizations.json" if rand::random_ratio(1, 3) => (429, Value::Null),
         "organizations.json" => {
             let company = json!({ "id": number, "name": format!("Company {number}") });
-            let next_page = (number < OLD_DESK_COMPANIES).then_some("more");
+            let next_page = (number < IMPORT_SOURCE_COMPANIES).then_some("more");
             (200, json!({ "organizations": [company], "next_page": next_page }))
         }
         "users.json" | "groups.json" | "cursor.json" => {

@@ -1,6 +1,6 @@
 //! The owner imports from a slow Zendesk. The job must outlast crashes, and count each record once.
 
-use crate::week::outside::OLD_DESK_COMPANIES;
+use crate::week::outside::IMPORT_SOURCE_COMPANIES;
 use crate::week::week_run::Week;
 use serde_json::json;
 
@@ -18,6 +18,6 @@ impl Week {
         let list = self.api.get(&self.shop.owner, "/v1/imports").await;
         let job = &list["imports"][0];
         assert_eq!(job["state"], "IMPORT_JOB_STATE_FINISHED", "{job}");
-        assert_eq!(job["counts"][0]["imported"], OLD_DESK_COMPANIES, "{job}");
+        assert_eq!(job["counts"][0]["imported"], IMPORT_SOURCE_COMPANIES, "{job}");
     }
 }

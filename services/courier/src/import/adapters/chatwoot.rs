@@ -10,11 +10,13 @@ use super::records::{
     priority_minutes, qualify_id,
 };
 use super::rich_text::{OldText, file_at, picture_address};
-use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
-use crate::import::client::OldDeskClient;
+use crate::import::adapter::{ImportSourceAdapter, ImportSourceResult};
+use crate::import::client::ImportSourceClient;
 use frontdesk_desk_core::html::read_visible_tokens;
-use frontdesk_desk_core::import_jobs::{ImportKind, OldDeskFailure};
-use frontdesk_desk_rpc::old_desks::{OldDeskCredential, OldDeskPage, OldDeskRecords};
+use frontdesk_desk_core::import_jobs::{ImportKind, ImportSourceFailure};
+use frontdesk_desk_rpc::import_sources::{
+    ImportSourceCredential, ImportSourcePage, ImportSourceRecords,
+};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use serde_json::Value;
@@ -32,11 +34,14 @@ const TEMPLATE: u32 = 3;
 pub(super) struct ChatwootAdapter;
 
 #[async_impl]
-impl OldDeskAdapter for ChatwootAdapter {
-    async fn authorize(&self, client: &OldDeskClient) -> OldDeskResult<Vec<OldDeskCredential>> {
+impl ImportSourceAdapter for ChatwootAdapter {
+    async fn authorize(
+        &self,
+        client: &ImportSourceClient,
+    ) -> ImportSourceResult<Vec<ImportSourceCredential>> {
         let login = &client.login;
         if login.user.parse::<u64>().is_err() {
-            return Err(OldDeskFailure::Unusable(
+            return Err(ImportSourceFailure::Unusable(
                 "Chatwoot needs the number of the account".into(),
             ));
         }
@@ -46,7 +51,10 @@ impl OldDeskAdapter for ChatwootAdapter {
         Ok(names.map(|name| header_credential(&login.url, name, &login.token)).into())
     }
 
-    async fn read_preview(&self, client: &OldDeskClient) -> OldDeskResult<v1::ImportPreview> {
+    async fn read_preview(
+        &self,
+        client: &ImportSourceClient,
+    ) -> ImportSourceResult<v1::ImportPreview> {
         let agents = list_at(client, "agents", "").read_all(client).await?;
         let inboxes = list_at(client, "inboxes", "/payload").read_all(client).await?;
         let contacts = client.get_json(&account_path(client, CONTACTS)).await?;
@@ -67,10 +75,10 @@ impl OldDeskAdapter for ChatwootAdapter {
 
     async fn list_page(
         &self,
-        client: &OldDeskClient,
+        client: &ImportSourceClient,
         kind: ImportKind,
         cursor: Option<&str>,
-    ) -> OldDeskResult<OldDeskPage> {
+    ) -> ImportSourceResult<ImportSourcePage> {
         let contacts = list_at(client, CONTACTS, "/payload");
         match kind {
             ImportKind::Companies => {
@@ -81,7 +89,8 @@ impl OldDeskAdapter for ChatwootAdapter {
             ImportKind::Conversations => {
                 let agents = client.get_json(&account_path(client, "agents")).await?;
                 let list = list_at(client, CONVERSATIONS, "/data/payload");
-                let page = OldDeskPage { context: agents, ..list.read_page(client, cursor).await? };
+                let page =
+                    ImportSourcePage { context: agents, ..list.read_page(client, cursor).await? };
                 Ok(without_fields(page, &["messages", "last_non_activity_message"]))
             }
             ImportKind::CannedReplies => {
@@ -96,11 +105,11 @@ impl OldDeskAdapter for ChatwootAdapter {
 
     async fn read_item(
         &self,
-        client: &OldDeskClient,
+        client: &ImportSourceClient,
         kind: ImportKind,
         item: &Value,
         page_context: &Value,
-    ) -> OldDeskResult<OldDeskRecords> {
+    ) -> ImportSourceResult<ImportSourceRecords> {
         let login = &client.login;
         match kind {
             ImportKind::Companies => Ok(named_company_record(login, &item["id"])),
@@ -117,11 +126,11 @@ impl OldDeskAdapter for ChatwootAdapter {
     }
 }
 
-fn account_path(client: &OldDeskClient, path: &str) -> String {
+fn account_path(client: &ImportSourceClient, path: &str) -> String {
     format!("/api/v1/accounts/{}/{path}", client.login.user)
 }
 
-fn list_at(client: &OldDeskClient, path: &str, items_pointer: &str) -> PagedList {
+fn list_at(client: &ImportSourceClient, path: &str, items_pointer: &str) -> PagedList {
     PagedList {
         path: account_path(client, path),
         items_pointer: items_pointer.into(),
@@ -130,16 +139,16 @@ fn list_at(client: &OldDeskClient, path: &str, items_pointer: &str) -> PagedList
 }
 
 /// Chatwoot also answers 401 if a valid token may not read the help centre.
-async fn read_portals(client: &OldDeskClient) -> OldDeskResult<Vec<Value>> {
+async fn read_portals(client: &ImportSourceClient) -> ImportSourceResult<Vec<Value>> {
     let portals = list_at(client, "portals", "/payload").read_all(client).await;
-    if matches!(portals, Err(OldDeskFailure::TokenRejected)) {
+    if matches!(portals, Err(ImportSourceFailure::TokenRejected)) {
         client.get_json(&account_path(client, "agents")).await?;
-        return Err(OldDeskFailure::Status(403));
+        return Err(ImportSourceFailure::Status(403));
     }
     portals
 }
 
-fn list_articles(client: &OldDeskClient, portal: &Value) -> PagedList {
+fn list_articles(client: &ImportSourceClient, portal: &Value) -> PagedList {
     list_at(client, &format!("portals/{}/articles", portal["slug"].text()), "/payload")
 }
 
@@ -159,10 +168,10 @@ fn find_earlier_messages(answer: &Value, _: u32) -> Option<String> {
 }
 
 async fn read_conversation(
-    client: &OldDeskClient,
+    client: &ImportSourceClient,
     item: &Value,
     agents: &Value,
-) -> OldDeskResult<OldDeskRecords> {
+) -> ImportSourceResult<ImportSourceRecords> {
     let path = format!("conversations/{}/messages", item["id"].text());
     let list =
         PagedList { find_next_cursor: find_earlier_messages, ..list_at(client, &path, "/payload") };
@@ -286,7 +295,10 @@ fn refer_to_contact(contact: &Value, email_verified: Option<bool>) -> v1::Custom
     }
 }
 
-async fn read_contact(client: &OldDeskClient, contact: &Value) -> OldDeskResult<OldDeskRecords> {
+async fn read_contact(
+    client: &ImportSourceClient,
+    contact: &Value,
+) -> ImportSourceResult<ImportSourceRecords> {
     let login = &client.login;
     let path = account_path(client, &format!("contacts/{}/notes", contact["id"].text()));
     let notes = get_or_null(client, &path).await?;

@@ -10,12 +10,14 @@ use super::records::{
     name_other_writer, named_company_record, qualify_id,
 };
 use super::rich_text::{HELP_SCOUT_FILES, OldText};
-use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
-use crate::import::client::OldDeskClient;
+use crate::import::adapter::{ImportSourceAdapter, ImportSourceResult};
+use crate::import::client::ImportSourceClient;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use frontdesk_desk_core::import_jobs::{ImportKind, OldDeskFailure};
-use frontdesk_desk_rpc::old_desks::{OldDeskCredential, OldDeskPage, OldDeskRecords};
+use frontdesk_desk_core::import_jobs::{ImportKind, ImportSourceFailure};
+use frontdesk_desk_rpc::import_sources::{
+    ImportSourceCredential, ImportSourcePage, ImportSourceRecords,
+};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use mail_parser::MessageParser;
@@ -30,8 +32,11 @@ const PUBLIC_THREADS: [&str; 5] = ["customer", "message", "reply", "chat", "beac
 pub(super) struct HelpScoutAdapter;
 
 #[async_impl]
-impl OldDeskAdapter for HelpScoutAdapter {
-    async fn authorize(&self, client: &OldDeskClient) -> OldDeskResult<Vec<OldDeskCredential>> {
+impl ImportSourceAdapter for HelpScoutAdapter {
+    async fn authorize(
+        &self,
+        client: &ImportSourceClient,
+    ) -> ImportSourceResult<Vec<ImportSourceCredential>> {
         let login = &client.login;
         let token = match login.user.as_str() {
             "" => login.token.clone(),
@@ -45,7 +50,10 @@ impl OldDeskAdapter for HelpScoutAdapter {
         Ok(credentials)
     }
 
-    async fn read_preview(&self, client: &OldDeskClient) -> OldDeskResult<v1::ImportPreview> {
+    async fn read_preview(
+        &self,
+        client: &ImportSourceClient,
+    ) -> ImportSourceResult<v1::ImportPreview> {
         let mut users = list_at("users", "users").read_all(client).await?;
         users.retain(|user| user["type"] != "team");
         let mailboxes = list_at("mailboxes", "mailboxes").read_all(client).await?;
@@ -66,10 +74,10 @@ impl OldDeskAdapter for HelpScoutAdapter {
 
     async fn list_page(
         &self,
-        client: &OldDeskClient,
+        client: &ImportSourceClient,
         kind: ImportKind,
         cursor: Option<&str>,
-    ) -> OldDeskResult<OldDeskPage> {
+    ) -> ImportSourceResult<ImportSourcePage> {
         let customers = list_at(CUSTOMERS, "customers");
         match kind {
             ImportKind::Companies => {
@@ -92,11 +100,11 @@ impl OldDeskAdapter for HelpScoutAdapter {
 
     async fn read_item(
         &self,
-        client: &OldDeskClient,
+        client: &ImportSourceClient,
         kind: ImportKind,
         item: &Value,
         page_context: &Value,
-    ) -> OldDeskResult<OldDeskRecords> {
+    ) -> ImportSourceResult<ImportSourceRecords> {
         let login = &client.login;
         match kind {
             ImportKind::Companies => Ok(named_company_record(login, &item["id"])),
@@ -117,7 +125,7 @@ impl OldDeskAdapter for HelpScoutAdapter {
         url.path().starts_with(HELP_SCOUT_FILES) && url.path().ends_with("/data")
     }
 
-    fn decode_file(&self, url: &Url, body: Vec<u8>) -> OldDeskResult<Vec<u8>> {
+    fn decode_file(&self, url: &Url, body: Vec<u8>) -> ImportSourceResult<Vec<u8>> {
         if !self.file_needs_token(url) {
             return Ok(body);
         }
@@ -125,27 +133,27 @@ impl OldDeskAdapter for HelpScoutAdapter {
         let mut answer: Value = serde_json::from_slice(&body).unwrap_or_default();
         drop(body);
         let Some(Value::String(encoded)) = answer.get_mut("data") else {
-            return Err(OldDeskFailure::Unusable("the answer lacks the file".into()));
+            return Err(ImportSourceFailure::Unusable("the answer lacks the file".into()));
         };
         encoded.retain(|sign| !sign.is_ascii_whitespace());
-        STANDARD.decode(encoded).map_err(|error| OldDeskFailure::Unusable(error.to_string()))
+        STANDARD.decode(encoded).map_err(|error| ImportSourceFailure::Unusable(error.to_string()))
     }
 }
 
-async fn fetch_access_token(client: &OldDeskClient) -> OldDeskResult<String> {
+async fn fetch_access_token(client: &ImportSourceClient) -> ImportSourceResult<String> {
     let form = [
         ("grant_type", "client_credentials"),
         ("client_id", client.login.user.as_str()),
         ("client_secret", client.login.token.as_str()),
     ];
     match client.post_form("/v2/oauth2/token", &form).await {
-        Err(OldDeskFailure::Status(400 | 403)) => Err(OldDeskFailure::TokenRejected),
+        Err(ImportSourceFailure::Status(400 | 403)) => Err(ImportSourceFailure::TokenRejected),
         answer => Ok(answer?["access_token"].text()),
     }
 }
 
 /// Any other address, such as a proxy's, serves both APIs.
-fn docs_url(client: &OldDeskClient, path: &str) -> String {
+fn docs_url(client: &ImportSourceClient, path: &str) -> String {
     match client.login.url.as_str() {
         "https://api.helpscout.net" => format!("https://docsapi.helpscout.net/v1/{path}"),
         url => format!("{url}/v1/{path}"),
@@ -162,7 +170,7 @@ fn list_at(path: &str, key: &str) -> PagedList {
     }
 }
 
-fn list_saved_replies(_: &OldDeskClient, mailbox: &Value) -> PagedList {
+fn list_saved_replies(_: &ImportSourceClient, mailbox: &Value) -> PagedList {
     PagedList {
         path: format!(
             "/v2/mailboxes/{}/saved-replies?includeChatReplies=true",
@@ -173,7 +181,7 @@ fn list_saved_replies(_: &OldDeskClient, mailbox: &Value) -> PagedList {
     }
 }
 
-fn list_docs(client: &OldDeskClient, path: &str, key: &str) -> PagedList {
+fn list_docs(client: &ImportSourceClient, path: &str, key: &str) -> PagedList {
     PagedList {
         path: docs_url(client, path),
         items_pointer: format!("/{key}/items"),
@@ -183,11 +191,11 @@ fn list_docs(client: &OldDeskClient, path: &str, key: &str) -> PagedList {
     }
 }
 
-fn list_articles(client: &OldDeskClient, collection: &Value) -> PagedList {
+fn list_articles(client: &ImportSourceClient, collection: &Value) -> PagedList {
     list_docs(client, &format!("collections/{}/articles", collection["id"].text()), "articles")
 }
 
-async fn read_collections(client: &OldDeskClient) -> OldDeskResult<Vec<Value>> {
+async fn read_collections(client: &ImportSourceClient) -> ImportSourceResult<Vec<Value>> {
     if client.login.docs_token.is_empty() {
         return Ok(Vec::new());
     }
@@ -202,7 +210,10 @@ fn with_full_name(person: &Value) -> Value {
     json!({ "name": format!("{first} {last}").trim(), "email": email })
 }
 
-async fn read_conversation(client: &OldDeskClient, item: &Value) -> OldDeskResult<OldDeskRecords> {
+async fn read_conversation(
+    client: &ImportSourceClient,
+    item: &Value,
+) -> ImportSourceResult<ImportSourceRecords> {
     if item["status"] == "spam" || item["state"].is_one_of(&["draft", "deleted"]) {
         return Ok(left_out("it is spam, a draft or deleted"));
     }
@@ -221,10 +232,10 @@ async fn read_conversation(client: &OldDeskClient, item: &Value) -> OldDeskResul
 /// Only an email's source has its Message-ID, and each costs a request. The `References` of a reply
 /// name the first email and the latest ones.
 async fn add_message_ids(
-    client: &OldDeskClient,
+    client: &ImportSourceClient,
     threads_path: &str,
     threads: &mut [Value],
-) -> OldDeskResult<()> {
+) -> ImportSourceResult<()> {
     let ends = {
         let mut emails = threads
             .iter_mut()
@@ -237,7 +248,7 @@ async fn add_message_ids(
         let path = format!("/v2/{threads_path}/{}/original-source", thread["id"].text());
         let source = match client.get_json(&path).await {
             // The source may be gone or too large.
-            Err(OldDeskFailure::Status(_) | OldDeskFailure::Unusable(_)) => continue,
+            Err(ImportSourceFailure::Status(_) | ImportSourceFailure::Unusable(_)) => continue,
             answer => answer?["original"].text(),
         };
 
@@ -352,7 +363,7 @@ fn refer_to_customer(
     identify_customer(login, &person["id"], customer)
 }
 
-fn convert_customer(login: &v1::ImportLogin, customer: &Value) -> OldDeskRecords {
+fn convert_customer(login: &v1::ImportLogin, customer: &Value) -> ImportSourceRecords {
     let details = &customer["_embedded"];
     let further_emails = details["emails"].items().iter().skip(1);
     let addresses = further_emails
@@ -377,10 +388,10 @@ fn convert_customer(login: &v1::ImportLogin, customer: &Value) -> OldDeskRecords
 }
 
 async fn read_article(
-    client: &OldDeskClient,
+    client: &ImportSourceClient,
     id: &Value,
     collection: &Value,
-) -> OldDeskResult<OldDeskRecords> {
+) -> ImportSourceResult<ImportSourceRecords> {
     let answer = client.get_json(&docs_url(client, &format!("articles/{}", id.text()))).await?;
     let article = &answer["article"];
     let path = format!("collections/{}/categories", collection["id"].text());

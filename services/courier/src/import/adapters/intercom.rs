@@ -12,11 +12,13 @@ use super::records::{
     priority_minutes, qualify_id, single_record,
 };
 use super::rich_text::OldText;
-use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
-use crate::import::client::OldDeskClient;
+use crate::import::adapter::{ImportSourceAdapter, ImportSourceResult};
+use crate::import::client::ImportSourceClient;
 use frontdesk_desk_core::html::html_to_text;
 use frontdesk_desk_core::import_jobs::ImportKind;
-use frontdesk_desk_rpc::old_desks::{OldDeskCredential, OldDeskPage, OldDeskRecords};
+use frontdesk_desk_rpc::import_sources::{
+    ImportSourceCredential, ImportSourcePage, ImportSourceRecords,
+};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::import_record::Record;
@@ -40,14 +42,20 @@ const PUBLIC_PARTS: [&str; 8] = [
 pub(super) struct IntercomAdapter;
 
 #[async_impl]
-impl OldDeskAdapter for IntercomAdapter {
-    async fn authorize(&self, client: &OldDeskClient) -> OldDeskResult<Vec<OldDeskCredential>> {
+impl ImportSourceAdapter for IntercomAdapter {
+    async fn authorize(
+        &self,
+        client: &ImportSourceClient,
+    ) -> ImportSourceResult<Vec<ImportSourceCredential>> {
         let login = &client.login;
         let version = header_credential(&login.url, "intercom-version", API_VERSION);
         Ok(vec![bearer_credential(&login.url, &login.token), version])
     }
 
-    async fn read_preview(&self, client: &OldDeskClient) -> OldDeskResult<v1::ImportPreview> {
+    async fn read_preview(
+        &self,
+        client: &ImportSourceClient,
+    ) -> ImportSourceResult<v1::ImportPreview> {
         let admins = list_at("/admins", "/admins").read_all(client).await?;
         let teams = get_or_null(client, "/teams").await?;
 
@@ -66,10 +74,10 @@ impl OldDeskAdapter for IntercomAdapter {
 
     async fn list_page(
         &self,
-        client: &OldDeskClient,
+        client: &ImportSourceClient,
         kind: ImportKind,
         cursor: Option<&str>,
-    ) -> OldDeskResult<OldDeskPage> {
+    ) -> ImportSourceResult<ImportSourcePage> {
         let (list, context) = match kind {
             ImportKind::Companies => (list_at("/companies?per_page=50", "/data"), None),
             ImportKind::Customers => (list_at("/contacts?per_page=150", "/data"), None),
@@ -92,11 +100,11 @@ impl OldDeskAdapter for IntercomAdapter {
 
     async fn read_item(
         &self,
-        client: &OldDeskClient,
+        client: &ImportSourceClient,
         kind: ImportKind,
         item: &Value,
         page_context: &Value,
-    ) -> OldDeskResult<OldDeskRecords> {
+    ) -> ImportSourceResult<ImportSourceRecords> {
         let login = &client.login;
         match kind {
             ImportKind::Companies => Ok(convert_company(login, item)),
@@ -127,10 +135,10 @@ fn find_next_cursor(answer: &Value, number: u32) -> Option<String> {
 }
 
 async fn read_conversation(
-    client: &OldDeskClient,
+    client: &ImportSourceClient,
     id: &Value,
     admins: &Value,
-) -> OldDeskResult<OldDeskRecords> {
+) -> ImportSourceResult<ImportSourceRecords> {
     let login = &client.login;
     let item = client.get_json(&format!("/conversations/{}", id.text())).await?;
     let mut conversation = convert_conversation(login, &item, admins);
@@ -258,7 +266,10 @@ fn join_notes(notes: &[Value]) -> String {
     Vec::from_iter(texts).join("\n").trim().into()
 }
 
-async fn read_contact(client: &OldDeskClient, contact: &Value) -> OldDeskResult<OldDeskRecords> {
+async fn read_contact(
+    client: &ImportSourceClient,
+    contact: &Value,
+) -> ImportSourceResult<ImportSourceRecords> {
     let mut notes = Vec::new();
     if !contact["notes"]["data"].items().is_empty() {
         let list = list_at(&format!("/contacts/{}/notes", contact["id"].text()), "/data");
@@ -280,7 +291,7 @@ async fn read_contact(client: &OldDeskClient, contact: &Value) -> OldDeskResult<
     Ok(customer_record(&client.login, &contact["id"], record))
 }
 
-fn convert_company(login: &v1::ImportLogin, company: &Value) -> OldDeskRecords {
+fn convert_company(login: &v1::ImportLogin, company: &Value) -> ImportSourceRecords {
     let standard_keys = ["company_id", "website", "industry", "size"];
     single_record(Record::Company(v1::ImportedCompany {
         external_id: qualify_id(login, &company["id"]),

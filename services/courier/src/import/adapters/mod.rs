@@ -13,10 +13,10 @@ mod rich_text;
 mod tests;
 mod zendesk;
 
-use super::adapter::OldDeskAdapter;
+use super::adapter::ImportSourceAdapter;
 use frontdesk_proto::v1::ImportSource;
 
-pub(super) fn find_adapter(source: ImportSource) -> Option<&'static dyn OldDeskAdapter> {
+pub(super) fn find_adapter(source: ImportSource) -> Option<&'static dyn ImportSourceAdapter> {
     match source {
         ImportSource::Unspecified => None,
         ImportSource::Zendesk => Some(&zendesk::ZendeskAdapter),

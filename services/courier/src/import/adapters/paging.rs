@@ -2,10 +2,10 @@
 //! the next page is never followed, so an answer cannot send the token elsewhere.
 
 use super::lenient_json::LenientJson as _;
-use crate::import::adapter::OldDeskResult;
-use crate::import::client::OldDeskClient;
-use frontdesk_desk_core::import_jobs::OldDeskFailure;
-use frontdesk_desk_rpc::old_desks::OldDeskPage;
+use crate::import::adapter::ImportSourceResult;
+use crate::import::client::ImportSourceClient;
+use frontdesk_desk_core::import_jobs::ImportSourceFailure;
+use frontdesk_desk_rpc::import_sources::ImportSourcePage;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use url::form_urlencoded::Serializer;
@@ -26,9 +26,9 @@ impl PagedList {
     /// The page's context is the rest of the answer.
     pub(super) async fn read_page(
         &self,
-        client: &OldDeskClient,
+        client: &ImportSourceClient,
         cursor: Option<&str>,
-    ) -> OldDeskResult<OldDeskPage> {
+    ) -> ImportSourceResult<ImportSourcePage> {
         let separator = if self.path.contains('?') { '&' } else { '?' };
         let query = cursor.map(|cursor| format!("{separator}{cursor}")).unwrap_or_default();
         let mut answer = client.get_json(&format!("{}{query}", self.path)).await?;
@@ -41,19 +41,26 @@ impl PagedList {
             Some(Value::Array(items)) => items,
             // Help Scout leaves out an empty list.
             None if answer["page"]["totalElements"].is_number() => Vec::new(),
-            _ => return Err(OldDeskFailure::Unusable("the answer lacks the expected list".into())),
+            _ => {
+                return Err(ImportSourceFailure::Unusable(
+                    "the answer lacks the expected list".into(),
+                ));
+            }
         };
-        Ok(OldDeskPage { items, context: answer, next_cursor })
+        Ok(ImportSourcePage { items, context: answer, next_cursor })
     }
 
     /// Joins all pages to one, with the context of the first and each id once.
-    pub(super) async fn join_pages(&self, client: &OldDeskClient) -> OldDeskResult<OldDeskPage> {
+    pub(super) async fn join_pages(
+        &self,
+        client: &ImportSourceClient,
+    ) -> ImportSourceResult<ImportSourcePage> {
         let mut joined = self.read_page(client, None).await?;
         let mut bytes = 0;
         let mut pages = 1;
         while let Some(cursor) = joined.next_cursor.take() {
             if pages >= MAX_PAGES || bytes > MAX_LIST_BYTES {
-                return Err(OldDeskFailure::Unusable("a list is too long".into()));
+                return Err(ImportSourceFailure::Unusable("a list is too long".into()));
             }
 
             let page = self.read_page(client, Some(&cursor)).await?;
@@ -68,7 +75,10 @@ impl PagedList {
         Ok(joined)
     }
 
-    pub(super) async fn read_all(&self, client: &OldDeskClient) -> OldDeskResult<Vec<Value>> {
+    pub(super) async fn read_all(
+        &self,
+        client: &ImportSourceClient,
+    ) -> ImportSourceResult<Vec<Value>> {
         Ok(self.join_pages(client).await?.items)
     }
 }
@@ -76,14 +86,14 @@ impl PagedList {
 /// Pages through one list for each parent, such as the articles of each collection. The cursor
 /// begins with the parent's index, and the page's context is the parent.
 pub(super) async fn read_nested_page(
-    client: &OldDeskClient,
+    client: &ImportSourceClient,
     parents: &[Value],
-    list_children: fn(&OldDeskClient, &Value) -> PagedList,
+    list_children: fn(&ImportSourceClient, &Value) -> PagedList,
     cursor: Option<&str>,
-) -> OldDeskResult<OldDeskPage> {
+) -> ImportSourceResult<ImportSourcePage> {
     let (index, inner) = cursor.and_then(|cursor| cursor.split_once(' ')).unwrap_or_default();
     let index: usize = index.parse().unwrap_or(0);
-    let Some(parent) = parents.get(index) else { return Ok(OldDeskPage::default()) };
+    let Some(parent) = parents.get(index) else { return Ok(ImportSourcePage::default()) };
 
     let inner = (!inner.is_empty()).then_some(inner);
     let page = list_children(client, parent).read_page(client, inner).await?;
@@ -91,11 +101,11 @@ pub(super) async fn read_nested_page(
         Some(next) => Some(format!("{index} {next}")),
         None => (index + 1 < parents.len()).then(|| format!("{} ", index + 1)),
     };
-    Ok(OldDeskPage { items: page.items, context: parent.clone(), next_cursor })
+    Ok(ImportSourcePage { items: page.items, context: parent.clone(), next_cursor })
 }
 
 /// A page travels between roles, so it sheds the large fields that its adapter does not read.
-pub(super) fn without_fields(mut page: OldDeskPage, fields: &[&str]) -> OldDeskPage {
+pub(super) fn without_fields(mut page: ImportSourcePage, fields: &[&str]) -> ImportSourcePage {
     for item in page.items.iter_mut().filter_map(Value::as_object_mut) {
         item.retain(|name, _| !fields.contains(&name.as_str()));
     }
@@ -114,13 +124,18 @@ pub(super) fn next_numbered_page(number: u32, last_number: &Value) -> Option<Str
 }
 
 /// For a detail that may be deleted, or that the account's plan lacks.
-pub(super) fn default_if_missing<T: Default>(answer: OldDeskResult<T>) -> OldDeskResult<T> {
+pub(super) fn default_if_missing<T: Default>(
+    answer: ImportSourceResult<T>,
+) -> ImportSourceResult<T> {
     match answer {
-        Err(OldDeskFailure::Status(403 | 404 | 410)) => Ok(T::default()),
+        Err(ImportSourceFailure::Status(403 | 404 | 410)) => Ok(T::default()),
         answer => answer,
     }
 }
 
-pub(super) async fn get_or_null(client: &OldDeskClient, path: &str) -> OldDeskResult<Value> {
+pub(super) async fn get_or_null(
+    client: &ImportSourceClient,
+    path: &str,
+) -> ImportSourceResult<Value> {
     default_if_missing(client.get_json(path).await)
 }

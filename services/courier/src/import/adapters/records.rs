@@ -2,9 +2,9 @@
 
 use super::lenient_json::LenientJson as _;
 use super::rich_text::{OldText, convert_placeholders, file_at, prepare_article, prepare_message};
-use crate::import::adapter::OldDeskResult;
-use frontdesk_desk_core::import_jobs::{ImportKind, OldDeskFailure};
-use frontdesk_desk_rpc::old_desks::{OldDeskPage, OldDeskRecords};
+use crate::import::adapter::ImportSourceResult;
+use frontdesk_desk_core::import_jobs::{ImportKind, ImportSourceFailure};
+use frontdesk_desk_rpc::import_sources::{ImportSourcePage, ImportSourceRecords};
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::customer_attribute::Value as AttributeValue;
 use frontdesk_proto::v1::import_record::Record;
@@ -73,7 +73,7 @@ pub(super) fn customer_record(
     login: &v1::ImportLogin,
     contact_id: &Value,
     mut record: v1::ImportedCustomer,
-) -> OldDeskRecords {
+) -> ImportSourceRecords {
     if let Some(customer) = &mut record.customer
         && !contact_id.is_null()
     {
@@ -88,33 +88,33 @@ pub(super) fn address_verification(channel: &str) -> Option<bool> {
     (channel != "email").then_some(false)
 }
 
-pub(super) fn single_record(record: Record) -> OldDeskRecords {
-    OldDeskRecords {
+pub(super) fn single_record(record: Record) -> ImportSourceRecords {
+    ImportSourceRecords {
         records: vec![v1::ImportRecord { record: Some(record) }],
         problems: Vec::new(),
     }
 }
 
-pub(super) fn left_out(reason: &str) -> OldDeskRecords {
-    OldDeskRecords { records: Vec::new(), problems: vec![format!("left out: {reason}")] }
+pub(super) fn left_out(reason: &str) -> ImportSourceRecords {
+    ImportSourceRecords { records: Vec::new(), problems: vec![format!("left out: {reason}")] }
 }
 
 /// Parsing a large text would hold up the chats on this thread.
 async fn convert_aside(
     login: &v1::ImportLogin,
-    convert: impl FnOnce(&Url) -> OldDeskRecords + Send + 'static,
-) -> OldDeskResult<OldDeskRecords> {
+    convert: impl FnOnce(&Url) -> ImportSourceRecords + Send + 'static,
+) -> ImportSourceResult<ImportSourceRecords> {
     let base =
-        Url::parse(&login.url).map_err(|error| OldDeskFailure::Unusable(error.to_string()))?;
+        Url::parse(&login.url).map_err(|error| ImportSourceFailure::Unusable(error.to_string()))?;
     let converted = spawn_blocking(move || convert(&base)).await;
-    converted.map_err(|_| OldDeskFailure::Unusable("cannot convert a text".into()))
+    converted.map_err(|_| ImportSourceFailure::Unusable("cannot convert a text".into()))
 }
 
 pub(super) async fn conversation_record(
     login: &v1::ImportLogin,
     mut conversation: v1::ImportedConversation,
     messages: Vec<OldMessage>,
-) -> OldDeskResult<OldDeskRecords> {
+) -> ImportSourceResult<ImportSourceRecords> {
     convert_aside(login, move |base| {
         for (mut message, text) in messages {
             text.fill_message(&mut message, base);
@@ -136,7 +136,7 @@ pub(super) async fn canned_reply_record(
     login: &v1::ImportLogin,
     name: String,
     text: OldText,
-) -> OldDeskResult<OldDeskRecords> {
+) -> ImportSourceResult<ImportSourceRecords> {
     convert_aside(login, move |base| {
         let text = convert_placeholders(&text.to_markdown(base, prepare_message));
         if text.is_empty() {
@@ -157,7 +157,7 @@ pub(super) async fn canned_reply_record(
 pub(super) async fn article_record(
     login: &v1::ImportLogin,
     old: OldArticle,
-) -> OldDeskResult<OldDeskRecords> {
+) -> ImportSourceResult<ImportSourceRecords> {
     convert_aside(login, move |base| convert_article(old, base)).await
 }
 
@@ -168,7 +168,7 @@ pub(super) fn article_position(of_category: &Value, in_category: &Value) -> u32 
     place(of_category) * PLACES + place(in_category) + 1
 }
 
-fn convert_article(old: OldArticle, base: &Url) -> OldDeskRecords {
+fn convert_article(old: OldArticle, base: &Url) -> ImportSourceRecords {
     let mut article =
         v1::Article { staff_only: old.staff_only, position: old.position, ..Default::default() };
     let mut old_paths = Vec::new();
@@ -206,18 +206,21 @@ fn convert_article(old: OldArticle, base: &Url) -> OldDeskRecords {
         old_paths,
         pictures: pictures.iter().map(|url| file_at(url.as_str())).collect(),
     });
-    OldDeskRecords { problems, ..single_record(record) }
+    ImportSourceRecords { problems, ..single_record(record) }
 }
 
 /// For a desk in which a company is only a name in the records of customers.
-pub(super) fn list_company_names(customers: OldDeskPage, name_pointer: &str) -> OldDeskPage {
+pub(super) fn list_company_names(
+    customers: ImportSourcePage,
+    name_pointer: &str,
+) -> ImportSourcePage {
     let names = customers.items.iter().filter_map(|item| item.pointer(name_pointer)?.as_str());
     let names = BTreeSet::from_iter(names.filter(|name| !name.is_empty()));
     let items = names.into_iter().map(|name| json!({ "id": name })).collect();
-    OldDeskPage { items, ..customers }
+    ImportSourcePage { items, ..customers }
 }
 
-pub(super) fn named_company_record(login: &v1::ImportLogin, name: &Value) -> OldDeskRecords {
+pub(super) fn named_company_record(login: &v1::ImportLogin, name: &Value) -> ImportSourceRecords {
     single_record(Record::Company(v1::ImportedCompany {
         external_id: qualify_id(login, name),
         name: name.text(),

@@ -10,10 +10,12 @@ use super::records::{
     priority_minutes, qualify_id, single_record,
 };
 use super::rich_text::{OldText, ZENDESK_ARTICLE_FILES};
-use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
-use crate::import::client::OldDeskClient;
+use crate::import::adapter::{ImportSourceAdapter, ImportSourceResult};
+use crate::import::client::ImportSourceClient;
 use frontdesk_desk_core::import_jobs::ImportKind;
-use frontdesk_desk_rpc::old_desks::{OldDeskCredential, OldDeskPage, OldDeskRecords};
+use frontdesk_desk_rpc::import_sources::{
+    ImportSourceCredential, ImportSourcePage, ImportSourceRecords,
+};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::import_record::Record;
@@ -29,8 +31,11 @@ const TICKETS: &str = "incremental/tickets/cursor.json?per_page=200&include=user
 pub(super) struct ZendeskAdapter;
 
 #[async_impl]
-impl OldDeskAdapter for ZendeskAdapter {
-    async fn authorize(&self, client: &OldDeskClient) -> OldDeskResult<Vec<OldDeskCredential>> {
+impl ImportSourceAdapter for ZendeskAdapter {
+    async fn authorize(
+        &self,
+        client: &ImportSourceClient,
+    ) -> ImportSourceResult<Vec<ImportSourceCredential>> {
         let login = &client.login;
         Ok(vec![match login.user.as_str() {
             "" => bearer_credential(&login.url, &login.token),
@@ -38,7 +43,10 @@ impl OldDeskAdapter for ZendeskAdapter {
         }])
     }
 
-    async fn read_preview(&self, client: &OldDeskClient) -> OldDeskResult<v1::ImportPreview> {
+    async fn read_preview(
+        &self,
+        client: &ImportSourceClient,
+    ) -> ImportSourceResult<v1::ImportPreview> {
         let mut agents = list_at(AGENTS, "users").read_all(client).await?;
         agents.retain(is_staff);
         let groups = list_all("groups").read_all(client).await?;
@@ -59,10 +67,10 @@ impl OldDeskAdapter for ZendeskAdapter {
 
     async fn list_page(
         &self,
-        client: &OldDeskClient,
+        client: &ImportSourceClient,
         kind: ImportKind,
         cursor: Option<&str>,
-    ) -> OldDeskResult<OldDeskPage> {
+    ) -> ImportSourceResult<ImportSourcePage> {
         let list = match kind {
             ImportKind::Companies => list_all("organizations"),
             ImportKind::Customers => list_at(CUSTOMERS, "users"),
@@ -79,15 +87,15 @@ impl OldDeskAdapter for ZendeskAdapter {
 
     async fn read_item(
         &self,
-        client: &OldDeskClient,
+        client: &ImportSourceClient,
         kind: ImportKind,
         item: &Value,
         page_context: &Value,
-    ) -> OldDeskResult<OldDeskRecords> {
+    ) -> ImportSourceResult<ImportSourceRecords> {
         let login = &client.login;
         match kind {
             ImportKind::Companies => Ok(convert_organization(login, item)),
-            ImportKind::Customers if is_staff(item) => Ok(OldDeskRecords::default()),
+            ImportKind::Customers if is_staff(item) => Ok(ImportSourceRecords::default()),
             ImportKind::Customers => Ok(convert_user(login, item)),
             ImportKind::Conversations => read_ticket(client, item).await,
             ImportKind::CannedReplies => convert_macro(login, item).await,
@@ -131,7 +139,10 @@ fn is_staff(user: &Value) -> bool {
 }
 
 /// Each ticket gets its own `users`, and its custom fields by their titles.
-async fn list_tickets(client: &OldDeskClient, cursor: Option<&str>) -> OldDeskResult<OldDeskPage> {
+async fn list_tickets(
+    client: &ImportSourceClient,
+    cursor: Option<&str>,
+) -> ImportSourceResult<ImportSourcePage> {
     let definitions =
         Value::from(default_if_missing(list_all("ticket_fields").read_all(client).await)?);
     let cursor = cursor.or(Some("start_time=0"));
@@ -166,7 +177,10 @@ fn name_field(field: &Value, definitions: &Value) -> (String, String) {
     (definition["title"].text_or(&field["id"]), value)
 }
 
-async fn read_ticket(client: &OldDeskClient, ticket: &Value) -> OldDeskResult<OldDeskRecords> {
+async fn read_ticket(
+    client: &ImportSourceClient,
+    ticket: &Value,
+) -> ImportSourceResult<ImportSourceRecords> {
     let query = "include=users&include_inline_images=true&page[size]=100";
     let path = format!("tickets/{}/comments.json?{query}", ticket["id"].text());
     let comments = list_at(&path, "comments").join_pages(client).await?;
@@ -282,7 +296,7 @@ fn join_notes(record: &Value) -> String {
     format!("{}\n\n{}", record["details"].text(), record["notes"].text()).trim().into()
 }
 
-fn convert_user(login: &v1::ImportLogin, user: &Value) -> OldDeskRecords {
+fn convert_user(login: &v1::ImportLogin, user: &Value) -> ImportSourceRecords {
     let record = v1::ImportedCustomer {
         customer: Some(refer_to_user(login, user, None)),
         phone: user["phone"].text(),
@@ -294,7 +308,7 @@ fn convert_user(login: &v1::ImportLogin, user: &Value) -> OldDeskRecords {
     customer_record(login, &user["id"], record)
 }
 
-fn convert_organization(login: &v1::ImportLogin, company: &Value) -> OldDeskRecords {
+fn convert_organization(login: &v1::ImportLogin, company: &Value) -> ImportSourceRecords {
     single_record(Record::Company(v1::ImportedCompany {
         external_id: qualify_id(login, &company["id"]),
         name: company["name"].text(),
@@ -308,7 +322,7 @@ fn convert_organization(login: &v1::ImportLogin, company: &Value) -> OldDeskReco
 pub(super) async fn convert_macro(
     login: &v1::ImportLogin,
     item: &Value,
-) -> OldDeskResult<OldDeskRecords> {
+) -> ImportSourceResult<ImportSourceRecords> {
     let actions = &item["actions"];
     let [is_public, html, plain] =
         ["comment_mode_is_public", "comment_value_html", "comment_value"]
@@ -329,10 +343,10 @@ pub(super) async fn convert_macro(
 }
 
 async fn read_article(
-    client: &OldDeskClient,
+    client: &ImportSourceClient,
     article: &Value,
     sections: &Value,
-) -> OldDeskResult<OldDeskRecords> {
+) -> ImportSourceResult<ImportSourceRecords> {
     let path = format!("help_center/articles/{}/translations.json", article["id"].text());
     let mut versions = default_if_missing(list_at(&path, "translations").read_all(client).await)?;
     versions.retain(|translation| translation["locale"] != article["locale"]);

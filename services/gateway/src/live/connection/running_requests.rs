@@ -55,7 +55,13 @@ impl RunningRequests {
     }
 
     /// Adds a message that waits for its answer. Returns whether `next_overdue_check` has changed.
-    pub(super) fn add_message(&mut self, id: u32, message: PendingMessage, now: Instant) -> bool {
+    pub(super) fn add_message(
+        &mut self,
+        id: u32,
+        mut message: PendingMessage,
+        now: Instant,
+    ) -> bool {
+        message.outcome.remove_deadline();
         let deadline = now + MESSAGE_DEADLINE;
         self.requests.push(RunningRequest::Message { id, deadline, message });
         let is_first = self.next_overdue_check.is_none();
@@ -184,7 +190,7 @@ mod tests {
     use super::*;
     use frontdesk_core::ids::{ConversationId, Seq};
     use frontdesk_core::time::Timestamp;
-    use frontdesk_rpc::api::sessions::CommandReplyFuture;
+    use frontdesk_rpc::api::command_reply::CommandReplyFuture;
     use std::future::poll_fn;
     use tokio::sync::oneshot;
     use uuid::Uuid;

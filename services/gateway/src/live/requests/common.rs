@@ -12,8 +12,7 @@ use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::frames::codec::history_event_to_push;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    Attachment, Command, CommandEnvelope, CommandOutcome, ConversationPhase, MessageSource,
-    SCHEDULED_PREFIX,
+    Attachment, Command, ConversationPhase, MessageSource, SCHEDULED_PREFIX,
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::UserRole;

@@ -9,7 +9,7 @@ use frontdesk_core::principal::Origin;
 use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::CommandReplyFuture;
+use frontdesk_rpc::api::command_reply::CommandReplyFuture;
 use frontdesk_telemetry::traces::{Span, TraceSpanKind};
 
 /// A submitted message or note.

@@ -74,17 +74,17 @@ problems! {
     unusable_answer() {
         unusable_answer() = "the answer is too long or has the wrong form";
     }
-    old_desk_rejects_token() {
-        old_desk_rejects_token() = "the old desk rejects the token";
+    import_source_rejects_token() {
+        import_source_rejects_token() = "the old desk rejects the token";
     }
-    old_desk_status(status) {
-        old_desk_status(status) = "the old desk answered with status {status}";
+    import_source_status(status) {
+        import_source_status(status) = "the old desk answered with status {status}";
     }
-    old_desk_busy() {
-        old_desk_busy() = "the old desk's rate limit is reached";
+    import_source_busy() {
+        import_source_busy() = "the old desk's rate limit is reached";
     }
-    old_desk_failed(cause) {
-        old_desk_failed(cause) = "cannot read from the old desk: {cause}";
+    import_source_failed(cause) {
+        import_source_failed(cause) = "cannot read from the old desk: {cause}";
     }
     import_being_undone() {
         import_being_undone() = "the previous import is still being taken back";

@@ -13,7 +13,7 @@ const SHORTEST_WAIT: Millis = Millis::from_secs(1);
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
 #[error("{}", self.to_problem())]
-pub enum OldDeskFailure {
+pub enum ImportSourceFailure {
     TokenRejected,
     /// Another status that a repetition would not change.
     Status(u16),
@@ -30,18 +30,20 @@ pub enum OldDeskFailure {
 /// The server that has failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ImportHost {
-    OldDesk,
+    Source,
     /// It only has files, and may have been gone for years.
     Other,
 }
 
-impl OldDeskFailure {
+impl ImportSourceFailure {
     pub fn to_problem(&self) -> Problem {
         match self {
-            Self::TokenRejected => problem::old_desk_rejects_token(),
-            Self::Status(status) => problem::old_desk_status(status),
-            Self::Busy { .. } => problem::old_desk_busy(),
-            Self::Unreachable(cause) | Self::Unusable(cause) => problem::old_desk_failed(cause),
+            Self::TokenRejected => problem::import_source_rejects_token(),
+            Self::Status(status) => problem::import_source_status(status),
+            Self::Busy { .. } => problem::import_source_busy(),
+            Self::Unreachable(cause) | Self::Unusable(cause) => {
+                problem::import_source_failed(cause)
+            }
             Self::PrivateAddress => problem::receiver_not_public(),
         }
     }
@@ -53,8 +55,8 @@ impl OldDeskFailure {
     /// `None` if the request is given up.
     pub fn wait_before_retry(&self, host: ImportHost, earlier_failures: u32) -> Option<Millis> {
         let (max_retries, longest_wait) = match (self, host) {
-            (Self::Busy { .. }, ImportHost::OldDesk) => (50, Millis::from_mins(24 * 60)),
-            (Self::Unreachable(_), ImportHost::OldDesk) => (7, Millis::from_mins(2)),
+            (Self::Busy { .. }, ImportHost::Source) => (50, Millis::from_mins(24 * 60)),
+            (Self::Unreachable(_), ImportHost::Source) => (7, Millis::from_mins(2)),
             (Self::Busy { .. } | Self::Unreachable(_), _) => (3, Millis::from_mins(2)),
             _ => return None,
         };

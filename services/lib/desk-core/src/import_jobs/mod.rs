@@ -4,7 +4,7 @@ mod failures;
 #[cfg(test)]
 mod tests;
 
-pub use failures::{ImportFileHosts, ImportHost, OldDeskFailure};
+pub use failures::{ImportFileHosts, ImportHost, ImportSourceFailure};
 
 use frontdesk_core::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -132,7 +132,7 @@ impl ImportProgress {
         }
     }
 
-    pub fn pause_after(&mut self, failure: &OldDeskFailure, now: Timestamp) {
+    pub fn pause_after(&mut self, failure: &ImportSourceFailure, now: Timestamp) {
         let phase = match failure.is_about_token() {
             true => ImportPhase::NeedsToken,
             false => ImportPhase::Paused,
@@ -141,7 +141,7 @@ impl ImportProgress {
         self.problem = failure.to_string();
     }
 
-    pub fn extend_wait(&mut self, until: Timestamp, reason: &OldDeskFailure) {
+    pub fn extend_wait(&mut self, until: Timestamp, reason: &ImportSourceFailure) {
         self.waits_until = self.waits_until.max(until);
         self.problem = reason.to_string();
     }

@@ -35,19 +35,19 @@ fn time_left_follows_the_speed_of_conversations() {
 #[test]
 fn retry_never_comes_before_the_time_that_the_server_asks_for() {
     let hour = Millis::from_mins(60);
-    let busy = OldDeskFailure::Busy { retry_after: Some(hour) };
+    let busy = ImportSourceFailure::Busy { retry_after: Some(hour) };
 
-    assert_eq!(busy.wait_before_retry(ImportHost::OldDesk, 9), Some(hour));
+    assert_eq!(busy.wait_before_retry(ImportHost::Source, 9), Some(hour));
     assert_eq!(busy.wait_before_retry(ImportHost::Other, 0), None);
 }
 
 #[test]
 fn only_passing_failures_are_retried_and_not_for_ever() {
-    let lost = OldDeskFailure::Unreachable("reset".into());
+    let lost = ImportSourceFailure::Unreachable("reset".into());
 
-    assert_eq!(lost.wait_before_retry(ImportHost::OldDesk, 2), Some(Millis::from_secs(4)));
-    assert_eq!(lost.wait_before_retry(ImportHost::OldDesk, 7), None);
-    assert_eq!(OldDeskFailure::Status(404).wait_before_retry(ImportHost::OldDesk, 0), None);
+    assert_eq!(lost.wait_before_retry(ImportHost::Source, 2), Some(Millis::from_secs(4)));
+    assert_eq!(lost.wait_before_retry(ImportHost::Source, 7), None);
+    assert_eq!(ImportSourceFailure::Status(404).wait_before_retry(ImportHost::Source, 0), None);
 }
 
 #[test]

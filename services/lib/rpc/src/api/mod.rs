@@ -8,6 +8,7 @@
 //! complete, such as that of all sites, has no limit on its way.
 
 pub mod cluster_view;
+pub mod command_reply;
 pub mod courier;
 pub mod list_size;
 pub mod paging;

@@ -1,14 +1,15 @@
 //! The role `sessions`: it owns conversations, applies commands to them and stores their
 //! events.
 
+use super::command_reply::CommandReplyFuture;
 use crate::ApiError;
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    CommandEnvelope, CommandOutcome, ConversationOpening, ConversationSummary, Event, TimerFilter,
-    TimerPosition, count_chats_up_to,
+    CommandEnvelope, ConversationOpening, ConversationSummary, Event, TimerFilter, TimerPosition,
+    count_chats_up_to,
 };
 use frontdesk_core::conversation_record::ConversationRecord;
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
@@ -18,52 +19,7 @@ use frontdesk_core::rules::MAX_COUNTED_CHATS;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1;
-use futures::future::{BoxFuture, FutureExt as _};
-use std::pin::Pin;
-use std::task::{Context, Poll};
-use tokio::sync::{broadcast, oneshot};
-use tokio::task::coop::unconstrained;
-
-/// The reply to a command. Resolves when the command's events are durable or have definitely
-/// failed.
-pub struct CommandReplyFuture(ReplySource);
-
-enum ReplySource {
-    Channel(oneshot::Receiver<Result<CommandOutcome, ApiError>>),
-    BoxedFuture(BoxFuture<'static, Result<CommandOutcome, ApiError>>),
-}
-
-impl CommandReplyFuture {
-    /// Waits for the reply of an owner in this process. `Unavailable` if the sender is dropped.
-    pub fn from_channel(
-        reply_receiver: oneshot::Receiver<Result<CommandOutcome, ApiError>>,
-    ) -> Self {
-        Self(ReplySource::Channel(reply_receiver))
-    }
-
-    /// Wraps any other future.
-    pub fn from_future(
-        reply_future: impl Future<Output = Result<CommandOutcome, ApiError>> + Send + 'static,
-    ) -> Self {
-        Self(ReplySource::BoxedFuture(reply_future.boxed()))
-    }
-}
-
-impl Future for CommandReplyFuture {
-    type Output = Result<CommandOutcome, ApiError>;
-
-    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        match &mut self.0 {
-            // Tokio would put off all ready replies after the 128th, and wake them in reverse order.
-            ReplySource::Channel(answer) => unconstrained(answer).poll_unpin(cx).map(|answer| {
-                answer.unwrap_or_else(|_| {
-                    Err(ApiError::unavailable("the shard stopped before it answered"))
-                })
-            }),
-            ReplySource::BoxedFuture(other) => other.poll_unpin(cx),
-        }
-    }
-}
+use tokio::sync::broadcast;
 
 /// A gateway's request to receive a conversation's deliveries for one reader.
 #[derive(Debug, Clone, PartialEq, Eq)]

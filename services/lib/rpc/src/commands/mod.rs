@@ -14,9 +14,9 @@ mod shard_queue;
 
 pub(crate) use link_server::accept_link;
 
+use crate::api::command_reply::CommandReplyFuture;
 use crate::api::sessions::{
-    CommandReplyFuture, ConversationOwner, EventPage, EventPageQuery, GatewayAttachReply,
-    GatewayAttachRequest,
+    ConversationOwner, EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
 };
 use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, send_protobuf_call};
 use crate::wire::{Wire as _, decoding_error};

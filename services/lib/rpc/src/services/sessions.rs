@@ -1,11 +1,12 @@
 //! Connects the trait `Sessions` with `SessionsService` of `sessions.proto`.
 
 use super::declare::{answer_unary_call, grpc_service, read_request};
+use crate::api::command_reply::CommandReplyFuture;
 use crate::api::sessions::{
-    CommandReplyFuture, ConversationFilter, ConversationOwner, ConversationPageStart,
-    ConversationSummaryPage, EventPage, EventPageEntry, EventPageQuery, FollowedEvent,
-    FollowedEventPage, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions,
-    StatisticsRecordPage, TimerPage,
+    ConversationFilter, ConversationOwner, ConversationPageStart, ConversationSummaryPage,
+    EventPage, EventPageEntry, EventPageQuery, FollowedEvent, FollowedEventPage,
+    GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions, StatisticsRecordPage,
+    TimerPage,
 };
 use crate::calls::{CallRoute, CallTarget};
 use crate::commands::{RemoteSessions, accept_link};
@@ -194,7 +195,7 @@ wire_wrapper!(Vec<ConversationId> = ConversationIdList.ids);
 #[async_trait::async_trait]
 impl ConversationOwner for WithDeadlines<dyn Sessions> {
     fn submit_command(&self, envelope: CommandEnvelope) -> CommandReplyFuture {
-        limit_wait_for_reply(self.0.submit_command(envelope))
+        self.0.submit_command(envelope).with_deadline(COMMAND_DEADLINE)
     }
 
     fn submit_traced_command(
@@ -202,7 +203,7 @@ impl ConversationOwner for WithDeadlines<dyn Sessions> {
         envelope: CommandEnvelope,
         trace: TraceContext,
     ) -> CommandReplyFuture {
-        limit_wait_for_reply(self.0.submit_traced_command(envelope, trace))
+        self.0.submit_traced_command(envelope, trace).with_deadline(COMMAND_DEADLINE)
     }
 
     async fn attach_gateway(
@@ -236,9 +237,4 @@ impl ConversationOwner for WithDeadlines<dyn Sessions> {
     fn subscribe_shard_owner_changes(&self) -> broadcast::Receiver<ShardId> {
         self.0.subscribe_shard_owner_changes()
     }
-}
-
-/// The command is already on its way, so it may still take effect after the deadline.
-fn limit_wait_for_reply(reply: CommandReplyFuture) -> CommandReplyFuture {
-    CommandReplyFuture::from_future(with_deadline(COMMAND_DEADLINE, "submit_command", reply))
 }

@@ -7,7 +7,7 @@ import { useQuery } from "../../store/use-workspace";
 import { ExportCard } from "../../transfer/export-card";
 import { Button, Card, LoadFailure, Page } from "../kit";
 import { JobCard } from "./job-card";
-import { OLD_DESKS } from "./old-desks";
+import { IMPORT_SOURCES } from "./import-sources";
 import { StartDialog } from "./start-dialog";
 import { t } from "./texts";
 
@@ -29,7 +29,7 @@ export default function ImportPage() {
       ))}
       <Card title={t("choose")} description={t("chooseHelp")}>
         <div class="import-tiles">
-          {OLD_DESKS.map(({ name, login }) => (
+          {IMPORT_SOURCES.map(({ name, login }) => (
             <Button key={name} onClick={() => choose(login)}>
               {name}
             </Button>

@@ -11,7 +11,7 @@ import { PAGE_LANGUAGE } from "../../page-language";
 import { describeFailure } from "../../problems/problem-texts";
 import { useStaffStore } from "../../store/use-workspace";
 import { Button, Card, ConfirmButton, Notice, Table, type Tone } from "../kit";
-import { describeKind, findOldDesk } from "./old-desks";
+import { describeKind, findImportSource } from "./import-sources";
 import { TokenFields } from "./start-dialog";
 import { t } from "./texts";
 
@@ -40,7 +40,7 @@ export function JobCard(props: JobProps) {
 
   return (
     <Card
-      title={findOldDesk(job.login).name}
+      title={findImportSource(job.login).name}
       description={started}
       actions={<JobActions {...props} />}
     >

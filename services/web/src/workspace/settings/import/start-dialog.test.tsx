@@ -8,7 +8,7 @@ import { FakeElement } from "../../../fuzz/fake-dom";
 import { installFakeBrowser } from "../../store/fake-browser";
 import type { StaffStore } from "../../store/staff-store";
 import { StoreContext } from "../../store/use-workspace";
-import { OLD_DESKS } from "./old-desks";
+import { IMPORT_SOURCES } from "./import-sources";
 import { StartDialog } from "./start-dialog";
 
 /** Renders the dialog with a server that never answers, and returns what a person can do in it. */
@@ -58,7 +58,7 @@ test.each([
   ],
   ["Chatwoot", "CHATWOOT", { user: "Account ID", token: "API token" }],
 ])("the form for %s sends the credentials of that desk", async (name, source, labels) => {
-  const dialog = openDialog(OLD_DESKS.find((desk) => desk.name === name)?.login ?? {});
+  const dialog = openDialog(IMPORT_SOURCES.find((desk) => desk.name === name)?.login ?? {});
   const typed = Object.fromEntries(Object.keys(labels).map((field) => [field, `my ${field}`]));
 
   await dialog.fill("Address", "http://old.example");

@@ -9,7 +9,7 @@ import { useStaffStore } from "../../store/use-workspace";
 import { bindText, FormDialog, Labeled, renderOptions, Table, useQueueOptions } from "../kit";
 import { settingsHref } from "../routing";
 import { useDocument } from "../settings-store";
-import { describeKind, findOldDesk } from "./old-desks";
+import { describeKind, findImportSource } from "./import-sources";
 import { t } from "./texts";
 
 interface StartDialogProps {
@@ -22,7 +22,7 @@ export function StartDialog({ initial, onStarted, close }: StartDialogProps) {
   const store = useStaffStore();
   const [typed, setTyped] = useState(initial);
   const [preview, setPreview] = useState<ImportPreview>();
-  const { name } = findOldDesk(initial);
+  const { name } = findImportSource(initial);
   const login = { ...typed, url: typed.url?.includes("://") ? typed.url : `https://${typed.url}` };
   const dialog = { title: t("moveFrom", { name }), describeError: describeFailure, close };
 
@@ -57,7 +57,7 @@ function bindLogin({ login, onChange }: LoginProps, field: Exclude<keyof ImportL
 }
 
 function LoginFields(props: LoginProps) {
-  const { name, exampleUrl, userLabel } = findOldDesk(props.login);
+  const { name, exampleUrl, userLabel } = findImportSource(props.login);
   const guide = `docs/guides/move-from-${name.toLowerCase().replace(" ", "-")}`;
   return (
     <>
@@ -78,7 +78,7 @@ function LoginFields(props: LoginProps) {
 }
 
 export function TokenFields({ required, ...props }: LoginProps & { required?: boolean }) {
-  const { tokenLabel = t("token"), docsTokenLabel } = findOldDesk(props.login);
+  const { tokenLabel = t("token"), docsTokenLabel } = findImportSource(props.login);
   // A browser would otherwise fill in the password of Frontdesk, which then goes to the old desk.
   const secret = { type: "password", autocomplete: "new-password" } as const;
   return (

@@ -55,7 +55,7 @@ export function intercom({ history, login, fileUrl, limit }) {
 
   const toArticle = (article) => ({
     id: String(article.id), title: article.title, body: articleHtml(fileUrl(ARTICLE_PICTURE)), state: "published",
-    url: `https://help.old-desk.example${articlePath(article)}`, parent_ids: [71], default_locale: "en",
+    url: `https://help.import-source.example${articlePath(article)}`, parent_ids: [71], default_locale: "en",
     help_center_audience: article.isPublic ? "everyone" : "restricted",
   });
 

@@ -4,8 +4,8 @@ import { createHash } from "node:crypto";
 
 export const START = Date.UTC(2025, 0, 6) / 1000;
 export const AGENTS = [
-  { id: 11, name: "Kim Keller", email: "kim@old-desk.example" },
-  { id: 12, name: "Lou Lang", email: "lou@old-desk.example" },
+  { id: 11, name: "Kim Keller", email: "kim@import-source.example" },
+  { id: 12, name: "Lou Lang", email: "lou@import-source.example" },
 ];
 export const INBOXES = [
   { id: 21, name: "Support" },
@@ -80,7 +80,7 @@ export function makeHistory({ conversations = 12, messages = 5, customers = Math
         text: `${["Question", "Private note", "Answer"][place % 3]} ${place} about the café cup of order ${index}`,
         agent: place % 3 === 0 ? undefined : agent,
         note: place % 3 === 1,
-        messageId: place % 3 === 1 ? undefined : `${id}@old-desk.example`,
+        messageId: place % 3 === 1 ? undefined : `${id}@import-source.example`,
         files: hasFiles ? [makeFile(id * 2 + (place === 2 ? 1 : 0))] : [],
       };
     });

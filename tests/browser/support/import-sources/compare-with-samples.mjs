@@ -4,7 +4,7 @@
 // node compare-with-samples.mjs FOLDER
 // FOLDER has zendesk/*.json, helpscout/recordings.jsonl, intercom/openapi.json and chatwoot/openapi.json.
 import { readFileSync } from "node:fs";
-import { startOldDesk } from "./index.mjs";
+import { startImportSource } from "./index.mjs";
 
 const read = (path) => readFileSync(`${process.argv[2]}/${path}`, "utf8");
 const typeOf = (value) => (Array.isArray(value) ? "array" : typeof value);
@@ -72,7 +72,7 @@ const PRODUCTS = {
 };
 
 for (const [kind, { findFields, authorize, prefix, paths }] of Object.entries(PRODUCTS)) {
-  const desk = await startOldDesk(kind);
+  const desk = await startImportSource(kind);
   for (const path of paths) {
     const answer = await fetch(desk.login.url + prefix + path, { headers: authorize(desk.login) });
     const ours = [...new Map(listFields(await answer.json()))];

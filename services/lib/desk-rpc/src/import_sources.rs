@@ -1,7 +1,7 @@
 //! The courier reads another support desk for an import job. Any courier can answer each call.
 
 use crate::base64_bytes::{decode_base64, encode_base64};
-use frontdesk_desk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_desk_core::import_jobs::{ImportKind, ImportSourceFailure};
 use frontdesk_proto::v1;
 use frontdesk_rpc::api::courier::any_courier_route;
 use frontdesk_rpc::calls::{CallRoute, ToCluster};
@@ -11,11 +11,11 @@ use serde_json::Value;
 use std::time::Duration;
 
 /// Covers a large file, and a conversation with many pages.
-pub const OLD_DESK_DEADLINE: Duration = Duration::from_secs(300);
+pub const IMPORT_SOURCE_DEADLINE: Duration = Duration::from_secs(300);
 
 /// A header with a secret, which only addresses below `url` may get.
 #[derive(Clone, Serialize, Deserialize)]
-pub struct OldDeskCredential {
+pub struct ImportSourceCredential {
     pub url: String,
     pub header: String,
     pub value: String,
@@ -23,13 +23,13 @@ pub struct OldDeskCredential {
 
 /// It has no `Debug`, because it contains secrets.
 #[derive(Clone, Serialize, Deserialize)]
-pub struct OldDeskAccess {
+pub struct ImportSourceAccess {
     pub login: v1::ImportLogin,
-    pub credentials: Vec<OldDeskCredential>,
+    pub credentials: Vec<ImportSourceCredential>,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub struct OldDeskPage {
+pub struct ImportSourcePage {
     /// In the old desk's own form. The report names an item by its `id`.
     pub items: Vec<Value>,
     /// Data that all items need, such as the names of fields.
@@ -40,50 +40,50 @@ pub struct OldDeskPage {
 
 /// One item of a page in the import format.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub struct OldDeskRecords {
+pub struct ImportSourceRecords {
     pub records: Vec<v1::ImportRecord>,
     /// Lines for the report, which must name no customer.
     pub problems: Vec<String>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
-pub struct OldDeskFile {
+pub struct ImportSourceFile {
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
     pub bytes: Vec<u8>,
 }
 
-fn old_desk_route() -> CallRoute {
-    any_courier_route().with_deadline(OLD_DESK_DEADLINE)
+fn import_source_route() -> CallRoute {
+    any_courier_route().with_deadline(IMPORT_SOURCE_DEADLINE)
 }
 
 role_calls! {
-    "frontdesk.internal.v1.OldDesks", ToCluster;
-    pub trait OldDesks {
-        async fn authorize_at_old_desk(
+    "frontdesk.internal.v1.ImportSources", ToCluster;
+    pub trait ImportSources {
+        async fn authorize_at_import_source(
             login: v1::ImportLogin,
-        ) -> Result<OldDeskAccess, OldDeskFailure> => old_desk_route();
+        ) -> Result<ImportSourceAccess, ImportSourceFailure> => import_source_route();
 
-        async fn preview_old_desk(
-            access: OldDeskAccess,
-        ) -> Result<v1::ImportPreview, OldDeskFailure> => old_desk_route();
+        async fn preview_import_source(
+            access: ImportSourceAccess,
+        ) -> Result<v1::ImportPreview, ImportSourceFailure> => import_source_route();
 
-        async fn list_old_desk_page(
-            access: OldDeskAccess,
+        async fn list_import_source_page(
+            access: ImportSourceAccess,
             kind: ImportKind,
             cursor: Option<String>,
-        ) -> Result<OldDeskPage, OldDeskFailure> => old_desk_route();
+        ) -> Result<ImportSourcePage, ImportSourceFailure> => import_source_route();
 
-        async fn read_old_desk_item(
-            access: OldDeskAccess,
+        async fn read_import_source_item(
+            access: ImportSourceAccess,
             kind: ImportKind,
             &item: Value,
             &page_context: Value,
-        ) -> Result<OldDeskRecords, OldDeskFailure> => old_desk_route();
+        ) -> Result<ImportSourceRecords, ImportSourceFailure> => import_source_route();
 
-        async fn fetch_old_desk_file(
-            access: OldDeskAccess,
+        async fn fetch_import_source_file(
+            access: ImportSourceAccess,
             &url: str,
             max_bytes: usize,
-        ) -> Result<OldDeskFile, OldDeskFailure> => old_desk_route();
+        ) -> Result<ImportSourceFile, ImportSourceFailure> => import_source_route();
     }
 }

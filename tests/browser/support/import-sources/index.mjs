@@ -15,7 +15,7 @@ const PRODUCTS = { zendesk, intercom, helpscout: helpScout, chatwoot };
  * A test may change `login.token`, and set `beforeRequest(url, response)`, which may wait or answer by itself.
  * `violations` lists what an importer must not have done.
  */
-export async function startOldDesk(kind, { pageSize = Infinity, ...options } = {}) {
+export async function startImportSource(kind, { pageSize = Infinity, ...options } = {}) {
   const history = makeHistory(options);
   const api = await listen((request, response) => answerApi(desk, product, request, response));
   const storage = await listen((request, response) => answerFile(desk, request, response));

@@ -56,7 +56,7 @@ body: toHtml(message, fileUrl),
   function showArticle(_, id) {
     const one = ARTICLES.find((article) => article.id === id);
     const text = articleHtml(fileUrl(ARTICLE_PICTURE));
-    const publicUrl = `https://help.old-desk.example${articlePath(one)}`;
+    const publicUrl = `https://help.import-source.example${articlePath(one)}`;
     return { article: { id: String(id), name: one.title, status: "published", categories: ["71"], text, publicUrl } };
   }
 
@@ -76,7 +76,7 @@ body: toHtml(message, fileUrl),
     isAuthorized,
     routes: [
       [/^\/v2\/conversations\/(\d+)\/threads$/, "page", listThreads],
-[/\/threads\/(\d+)\/original-source$/, "", (_, id) => ({ original: `Message-ID: <${id}@old-desk.example>\r\n\r\nHi` })],
+[/\/threads\/(\d+)\/original-source$/, "", (_, id) => ({ original: `Message-ID: <${id}@import-source.example>\r\n\r\nHi` })],
       [/^\/v2\/conversations\/\d+\/attachments\/(\d+)\/data$/, "", (_, id) => ({ data: makeFile(id).bytes.toString("base64") })],
       [/^\/v2\/conversations$/, `${SORTED} status`, (query) => page("conversations", query.status === "all" ? listConversations(history) : [], query, toConversation)],
       [/^\/v2\/oauth2\/token$/, "grant_type client_id client_secret", grantToken],

@@ -3,7 +3,7 @@
 import type { ImportLogin } from "@frontdesk/client/api";
 import { t } from "./texts";
 
-interface OldDesk {
+interface ImportSourceProfile {
   name: string;
   /** The values with which the form begins. */
   login: ImportLogin;
@@ -13,7 +13,7 @@ interface OldDesk {
   docsTokenLabel?: string;
 }
 
-export const OLD_DESKS: OldDesk[] = [
+export const IMPORT_SOURCES: ImportSourceProfile[] = [
   {
     name: "Zendesk",
     login: { source: "IMPORT_SOURCE_ZENDESK" },
@@ -36,8 +36,8 @@ export const OLD_DESKS: OldDesk[] = [
   },
 ];
 
-export function findOldDesk(login: ImportLogin = {}): OldDesk {
-  return OLD_DESKS.find((desk) => desk.login.source === login.source) ?? { name: "", login };
+export function findImportSource(login: ImportLogin = {}): ImportSourceProfile {
+  return IMPORT_SOURCES.find((desk) => desk.login.source === login.source) ?? { name: "", login };
 }
 
 export const describeKind = (kind = "") => t.optional(`kind.${kind}`) ?? kind;
