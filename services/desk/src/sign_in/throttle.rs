@@ -85,6 +85,33 @@ impl AccountLoginThrottle {
     pub(crate) fn take_back_attempt(&self, key: &SignInThrottleKey) {
         self.failures.lock().take_back_attempt(key);
     }
+
+    pub(crate) fn take_back_when_dropped<'a>(
+        &'a self,
+        key: &'a SignInThrottleKey,
+    ) -> UncheckedAttempt<'a> {
+        UncheckedAttempt { throttle: self, key: Some(key) }
+    }
+}
+
+/// An attempt whose password has not been looked at yet.
+pub(crate) struct UncheckedAttempt<'a> {
+    throttle: &'a AccountLoginThrottle,
+    key: Option<&'a SignInThrottleKey>,
+}
+
+impl UncheckedAttempt<'_> {
+    pub(crate) fn keep_attempt(mut self) {
+        self.key = None;
+    }
+}
+
+impl Drop for UncheckedAttempt<'_> {
+    fn drop(&mut self) {
+        if let Some(key) = self.key {
+            self.throttle.take_back_attempt(key);
+        }
+    }
 }
 
 /// The site and the address as one text, whether or not such an account exists.

@@ -39,12 +39,17 @@ impl SignIns {
             return Err(ApiError::RateLimited { retry_after });
         }
 
+        // While the database hangs, callers give up at this await. They have learnt nothing, and
+        // counting them would keep the account locked after the database is back.
+        let unchecked = self.login_throttle.take_back_when_dropped(&throttle_key);
         let found = match &site_and_email {
-            Some((site, email)) => self.store.find_account_and_password_hash(site, email).await,
-            None => Ok(None),
+            Some((site, email)) => self.store.find_account_and_password_hash(site, email).await?,
+            None => None,
         };
+        unchecked.keep_attempt();
+
+        let (account, hash) = found.unzip();
         let take_back_attempt = || self.login_throttle.take_back_attempt(&throttle_key);
-        let (account, hash) = found.inspect_err(|_| take_back_attempt())?.unzip();
         let checked = self.password_checker.check_password(&password, hash).await;
         let Ok(matches) = checked.inspect_err(|_| take_back_attempt())? else {
             self.login_throttle.take_back_attempt(&throttle_key);
@@ -192,6 +197,20 @@ mod tests {
         sign_in(&desk, "192.0.2.1", true, "correct horse").await.unwrap();
         guess_until_throttled(&desk, "203.0.113.1", true).await;
         assert_eq!(sign_in(&desk, "192.0.2.1", true, "correct horse").await, Ok(()));
+    }
+
+    #[tokio::test]
+    async fn sign_ins_that_end_while_the_account_is_read_count_as_no_failures() {
+        let (desk, _temp) = start_demo_desk().await;
+        desk.accounts.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
+        let attempt = || sign_in(&desk, "192.0.2.1", false, "correct horse");
+
+        // The first poll gets as far as the database.
+        for _ in 0..20 {
+            let _given_up = futures::FutureExt::now_or_never(attempt());
+        }
+
+        assert_eq!(attempt().await, Ok(()));
     }
 
     #[tokio::test]
