@@ -148,10 +148,10 @@ impl ChatCall<'_> {
     ) -> Result<Option<String>, OutboundError> {
         let body = dialect.write_body(&self.access.model, self.prompt);
         let sent_bytes = body.len();
-        let request = start_model_request(&self.client, self.access, "chat/completions")?;
+        let request = start_model_request(self.client, self.access, "chat/completions")?;
         let request = request.header("content-type", "application/json").body(body);
         let request = request.timeout(Duration::from_millis(self.prompt.timeout_ms));
-        let bytes = read_model_answer(&self.client, self.access, request, MAX_ANSWER_BYTES).await?;
+        let bytes = read_model_answer(self.client, self.access, request, MAX_ANSWER_BYTES).await?;
 
         let answer: Value = serde_json::from_slice(&bytes).map_err(|_| UnusableAnswer)?;
         let estimate = ((sent_bytes + bytes.len()) / BYTES_IN_A_TOKEN) as u64;

@@ -200,7 +200,8 @@ test("the customer waits again after a failed reply, in the list and in the open
   await page.getByRole("button", { name: "Send again" }).waitFor();
 
   await hourglass.waitFor();
-  await retryUntilPassing(async () => assert.equal(await readListedWait(), askedAt));
+  // The first reply has arrived, so the new wait does not count from the question.
+  await retryUntilPassing(async () => assert.ok(Date.parse(await readListedWait()) > Date.parse(askedAt)));
   // A later event must not make the open thread disagree with the list.
   await frontdesk.callAs("supervisor", "CreateNote", { conversationId, text: "I will ask for another address." });
   await page.getByRole("log").getByText("I will ask for another address.").waitFor();

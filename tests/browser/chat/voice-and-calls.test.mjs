@@ -122,7 +122,7 @@ test("a link opens only its running call, which export and erasure cover", async
   const trial = await callAsColleague("EraseCustomer", { customerId, dryRun: true });
   assert.equal(trial.unexportedReferences.length, 1);
   await call("UpdateCustomer", { customerId, addAddresses: [{ address: form.customer.email, verified: true }] });
-  assert.match(JSON.stringify(await callAsColleague("ExportCustomer", { customerId })), /call ended: declined/);
+  assert.match(JSON.stringify(await callAsColleague("ExportCustomer", { customerId })), /"endReason":"declined"/);
   await callAsColleague("EraseCustomer", { customerId });
   await assert.rejects(call("SyncCall", next), { status: 404 });
 });

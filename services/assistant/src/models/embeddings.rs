@@ -117,11 +117,11 @@ async fn request_embeddings(
     texts: &[String],
 ) -> Result<Vec<Vec<f32>>, OutboundError> {
     let body = json!({ "model": access.model, "input": texts });
-    let request = start_model_request(&client, access, "embeddings")?
+    let request = start_model_request(client, access, "embeddings")?
         .header("content-type", "application/json")
         .body(body.to_string());
     let bytes = read_model_answer(
-        &client,
+        client,
         access,
         request.timeout(EMBEDDINGS_TIMEOUT),
         MAX_EMBEDDINGS_BYTES,

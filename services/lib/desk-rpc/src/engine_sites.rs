@@ -15,10 +15,12 @@ use std::sync::{Arc, Weak};
 
 pub struct EngineSites {
     desk: Arc<dyn Desk>,
-    /// `routing` asks for a site in every round. The desk's cache answers with the same allocation
-    /// until the site changes, so each extract is kept beside the address of its source.
-    extracts: Mutex<HashMap<SiteId, (Weak<SiteConfig>, Arc<EngineConfig>)>>,
+    extracts: Mutex<HashMap<SiteId, CachedExtract>>,
 }
+
+/// `routing` asks for a site in every round. The desk's cache answers with the same allocation until
+/// the site changes, so each extract is kept beside the address of its source.
+type CachedExtract = (Weak<SiteConfig>, Arc<EngineConfig>);
 
 impl EngineSites {
     pub fn new(desk: Arc<dyn Desk>) -> Self {

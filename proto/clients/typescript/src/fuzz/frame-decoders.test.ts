@@ -104,7 +104,9 @@ function expectValidTypes(batch: { frames?: ServerFrame[] }): void {
   for (const [name, value, depth] of nestedValues(batch, 0)) {
     expect(depth).toBeLessThan(maxBatchDepth);
     if (typeof value === "number") expect(Number.isFinite(value)).toBe(true);
-    if (/^(seq|headSeq|previousSeq|size|score|usedSlots)$/.test(name)) {
+    // The size of a `LateFile` has 64 bits, which JSON writes as a string.
+    if (name === "size" && typeof value === "string") expect(value).toMatch(/^\d+$/);
+    else if (/^(seq|headSeq|previousSeq|size|score|usedSlots)$/.test(name)) {
       expect(Number.isInteger(value) && (value as number) >= 0).toBe(true);
     }
     if (TIME_MEMBERS.test(name)) expect(Date.parse(value as string)).not.toBeNaN();

@@ -37,10 +37,10 @@ async fn submit_within_open_limit(
 
     let outcome = submit_command_envelope(client, envelope).await;
     // A command without a final answer may still be committed, so its opening must keep counting.
-    if !outcome.as_ref().is_err_and(ApiError::is_retryable) {
-        if let Err(error) = sessions.end_conversation_opening(&opening).await {
-            tracing::debug!(%error, "failed to end an opening, it counts until it expires");
-        }
+    if !outcome.as_ref().is_err_and(ApiError::is_retryable)
+        && let Err(error) = sessions.end_conversation_opening(&opening).await
+    {
+        tracing::debug!(%error, "failed to end an opening, it counts until it expires");
     }
     outcome.map(drop)
 }

@@ -6,8 +6,8 @@ import { useState } from "preact/hooks";
 import { useQuery } from "../../store/use-workspace";
 import { ExportCard } from "../../transfer/export-card";
 import { Button, Card, LoadFailure, Page } from "../kit";
-import { JobCard } from "./job-card";
 import { IMPORT_SOURCES } from "./import-sources";
+import { JobCard } from "./job-card";
 import { StartDialog } from "./start-dialog";
 import { t } from "./texts";
 
