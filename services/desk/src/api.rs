@@ -25,7 +25,7 @@ pub(crate) struct FeatureHandlers<'a, State = ()> {
 }
 
 impl<State: Send + Sync + 'static> FeatureHandlers<'_, State> {
-    /// The handler takes a `ApiCall`, or a `CallTo<State>`. Its request's type selects the method.
+    /// The handler takes an `ApiCall` or a `CallTo<State>`. Its request's type selects the method.
     pub(crate) fn add<C, R, F, E>(&mut self, handler: fn(C, R) -> F)
     where
         C: From<CallTo<State>> + 'static,

@@ -11,7 +11,8 @@
 //! explains the steps. After a crash, `reconcile` finds the sagas that were cut off.
 //!
 //! Only live chats are offered and take capacity, so routing keeps nothing about conversations that
-//! are snoozed or in the inbox. The courier hands those out (`frontdesk_core::inbox_assignment`).
+//! are snoozed or in the inbox. The courier hands those out
+//! (`frontdesk_desk_core::inbox_assignment`).
 //!
 //! Routing must never release the capacity of an agent who has the conversation, and must run only
 //! one operation per conversation at a time.

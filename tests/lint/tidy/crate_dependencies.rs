@@ -13,9 +13,9 @@ const DESK_CRATES: [&str; 3] = ["desk-core", "desk-rpc", "desk-store"];
 const ROLE_CRATES: [&str; 8] =
     ["assistant", "courier", "desk", "gateway", "presence", "queueing", "routing", "sessions"];
 
-/// Dependencies that `core` and `desk-core` may have. They only process data, without waiting, clocks, random
-/// numbers or input and output. `jiff` is built with its own time zones and without access to those
-/// of the machine. `boon` gets a loader that reads nothing.
+/// Dependencies that `core` and `desk-core` may have. They only process data, without waiting,
+/// clocks, random numbers or input and output. `jiff` is built with its own time zones and without
+/// access to those of the machine. `boon` gets a loader that reads nothing.
 const PURE_DEPENDENCIES: [&str; 20] = [
     "base64",
     "boon",

@@ -1,9 +1,9 @@
 //! Web Push: follows the conversations of a site from the first subscription of its staff on. Other
 //! sites pay nothing.
 //!
-//! `frontdesk_core::push_plan` decides who gets a push. An agent who is looking at the workspace
-//! needs none, so this subscriber holds its cursor back for 5 s while a connected agent may still
-//! react. A subscription is a row that refers to its sign-in, and ends with it.
+//! `frontdesk_desk_core::push_plan` decides who gets a push. An agent who is looking at the
+//! workspace needs none, so this subscriber holds its cursor back for 5 s while a connected agent
+//! may still react. A subscription is a row that refers to its sign-in, and ends with it.
 //!
 //! A locked phone soon loses its connection. An agent can therefore be on call, which is a flag in
 //! `presence`: it lengthens the grace period after a disconnect, and allows offers during it.

@@ -1,4 +1,4 @@
-//! Turns the figures of reports into loads, for which `core` plans the agents.
+//! Turns the figures of reports into loads, for which `desk-core` plans the agents.
 
 use super::report::get_statistics;
 use super::service::StatisticsService;

@@ -2,8 +2,8 @@
 //!
 //! A crawled page is an article with a `source_url`, so search and the assistant need no second
 //! concept. Each crawl runs as a task of `task_queue`, which is due again a day later. The pure
-//! `Crawl` in `core` decides which addresses come next. The desk never calls the outside, so any
-//! courier fetches and parses one address for each RPC. It takes a page's `main` element as the
+//! `Crawl` in `desk-core` decides which addresses come next. The desk never calls the outside, so
+//! any courier fetches and parses one address for each RPC. It takes a page's `main` element as the
 //! content, and lets Readability guess where there is none.
 //!
 //! The desk stores the changed pages only after the whole crawl has succeeded, because a website

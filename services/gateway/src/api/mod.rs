@@ -13,10 +13,10 @@
 //! method for the same change share their commands, access check and audit entry
 //! (`live/requests/conversation_editor.rs`).
 //!
-//! Two lists guard the data that leaves the desk. `DISCLOSURES` in `frontdesk_core::audit` names
-//! the actions that are audited for every caller, and a test demands an audit rule of each method
-//! that returns events. The desk's `configuration/key_limits.rs` names the settings that an API key
-//! may change.
+//! Two lists guard the data that leaves the desk. `DISCLOSURES` in `frontdesk_desk_core::audit`
+//! names the actions that are audited for every caller, and a test demands an audit rule of each
+//! method that returns events. The desk's `configuration/key_limits.rs` names the settings that an
+//! API key may change.
 
 mod answering;
 #[cfg(test)]

@@ -13,10 +13,10 @@
 //!    answer to our signed id shows that it comes from the customer. Only such a message can
 //!    trigger an action, or get the customer blocked everywhere. `Verification` records the
 //!    evidence for people who look into a case later, while decisions read only the `SenderCheck`.
-//! 3. An email continues a conversation if its sender is the reader or in Cc, and it has our signed
-//!    id or cites that sender's own email. Without our id it must also have been checked like the
-//!    conversation's address, so that Ada and a forger never meet. The courier's `threads.rs`
-//!    decides this, whatever roles the site has.
+//! 3. An email continues a conversation if it refers to it, and its sender is the reader or in Cc.
+//!    Without our signed id, the reader's email must also have been checked like the conversation's
+//!    address, so that Ada and a forger never meet. The courier's `email/incoming/threads.rs` has
+//!    the exact rules.
 //! 4. An agent who is limited to some queues sees the record and the cards of a conversation that
 //!    has a verified message (`CustomerRecord::is_opened_by`).
 //!

@@ -5,7 +5,9 @@
 //! 1. It finds the site, and sets aside bounces, automatic replies and flagged spam, which never
 //!    become messages.
 //! 2. `correspondents` decides who has written the email, and how far that can be trusted.
-//! 3. `thread_search` finds the conversations to which the email refers.
+//! 3. `thread_search` finds the conversations to which the email refers. `thread_choice` leaves out
+//!    a blocked one if a forger may have caused the block, so that the owner's reply is not
+//!    filtered.
 //! 4. `threads` decides whether the sender may continue one of them, and explains the rules. If
 //!    not, the email starts a new conversation.
 //! 5. `email_append` stores the message, which reopens a resolved conversation if necessary.

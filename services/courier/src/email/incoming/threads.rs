@@ -6,21 +6,26 @@
 //! plus-address of an email that we have sent. The weak ways are the Message-ID of the sender's own
 //! earlier email or of an imported one, and the conversation's reference in the subject.
 //!
-//! Second, the sender must have the conversation's address, or be in its Cc and have written to the
-//! customer too. For the owner of the address our signed id then suffices, because only a reader of
-//! our email knows it. But Ada may also ask "Any news?" before we have answered, and so cite only
-//! her own email. A stranger can know or choose that Message-ID, so a weak reference continues only
-//! a conversation whose address has the same `SenderCheck` as the email: for example, both have
+//! Second, the sender must have the conversation's address, which is the one to which we send its
+//! replies. For the owner of that address our signed id then suffices, because only a reader of our
+//! email knows it. But Ada may also ask "Any news?" before we have answered, and so cite only her
+//! own email. A stranger can know or choose that Message-ID, so a weak reference continues only a
+//! conversation whose address has the same `SenderCheck` as the email: for example, both have
 //! passed DMARC, or neither was checked. This keeps Ada's verified email out of a conversation that
-//! a forger has planted, and a forged email out of her verified one. The site's roles play no part.
+//! a forger has planted, and a forged email out of her verified one.
 //!
-//! Three cases have rules of their own:
+//! Four cases have rules of their own:
 //!
+//! - A person in Cc has another address, and may continue the conversation with any reference.
+//!   Their email must also go to the customer, the conversation's address must be verified, and the
+//!   sender must be more than a claim (`correspondents.rs`).
 //! - A visitor may have typed Ada's address into a chat, and can still read that chat. Her answer
 //!   to our email must not land there, so it goes to a linked conversation, which the staff sees in
 //!   one thread with the chat (`linked_conversations.rs`).
 //! - A sender who is only a claim, such as an address in `Reply-To`, continues only a conversation
-//!   that the same claim has started. A sender who has failed DMARC also needs our signed id.
+//!   that the same claim has started. A sender who has failed DMARC also needs our signed id. If an
+//!   address in `Reply-To` answers our signed id in another conversation of that address, the email
+//!   goes to a linked conversation.
 //! - We cannot know how another system has checked its senders, so an unchecked email may continue
 //!   an imported conversation with a weak reference.
 //!

@@ -1,5 +1,5 @@
-//! The interface of the search index. It stores numbers that `core` computes, and no text. It can
-//! be rebuilt from the journal at any time.
+//! The interface of the search index. It stores numbers that `desk-core` computes, and no text. It
+//! can be rebuilt from the journal at any time.
 
 use super::error::DeskStoreError;
 use async_trait::async_trait;

@@ -5,11 +5,15 @@
 //! staff works on both as on one thread, while each customer still reads only their own.
 //!
 //! Each journal has its own writer, so no single commit can link the two. The desk therefore
-//! records the link in one and then in the other (`services/desk/src/corrections`), and the first
-//! append decides. If the desk crashes before it, nothing has happened. If it crashes in between,
-//! the courier follows that first event like any other, sees a link that only one side has, and
-//! sends the missing command (`groups.rs`). Until then each conversation keeps its own row in the
-//! lists, so no question is hidden.
+//! records the link in one and then in the other (`services/desk/src/corrections`), and the merge
+//! counts as soon as the first has it. If the desk crashes before that, nothing has happened. If it
+//! crashes in between, the courier follows that first event like any other, sees a link that only
+//! one side has, and sends the missing command (`groups.rs`). Until then each conversation keeps
+//! its own row in the lists, so no question is hidden.
+//!
+//! The desk's last step moves the second conversation into the queue of the first, and the courier
+//! does not repair that step. After a crash before it, two conversations of different queues are
+//! therefore linked but keep their own rows, until an agent repeats the merge or moves one of them.
 //!
 //! That repair may come late. Suppose that an agent merges A and B, and undoes the merge while the
 //! second write is still on its way: the write would bring the merge back. So each link has a

@@ -110,7 +110,7 @@ impl Readers {
         VisitorId::from_uuid(self.visitor.id)
     }
 
-    /// The visitor's address, as it was given or corrected. It can be parsed as a `EmailAddress`.
+    /// The visitor's address, as it was given or corrected. It can be parsed as an `EmailAddress`.
     pub(crate) fn visitor_address(&self) -> Option<&Arc<str>> {
         if let Some(corrected) = self.corrected_address() {
             return Some(corrected).filter(|address| !address.is_empty());

@@ -41,7 +41,7 @@ pub struct ConversationSummary {
     pub arrival: QueueArrival,
     /// Whether its visitor can be reached after leaving.
     pub contact_status: ContactStatus,
-    /// The visitor's email address, as it was given. It can be parsed as a `EmailAddress`.
+    /// The visitor's email address, as it was given. It can be parsed as an `EmailAddress`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub email_address: Option<Arc<str>>,
     /// Each address of the visitor once. The account in a messenger comes first, then `email_address`.

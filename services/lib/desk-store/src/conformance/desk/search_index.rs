@@ -1,4 +1,4 @@
-//! Tests both search indexes against the definition of a match in `core`.
+//! Tests both search indexes against the definition of a match in `desk-core`.
 
 use super::TestDatabase;
 use crate::desk::DeskDatabase;
