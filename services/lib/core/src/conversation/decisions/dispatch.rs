@@ -6,7 +6,9 @@ use super::automation::decide_automation_command;
 use super::messages::{decide_message_command, event_after_reply, find_resend_by_colleague};
 use super::recipients::decide_recipients_command;
 use super::request::decide_request_command;
-use super::staff_checks::{check_closing_command, check_seen_seq_exists, check_ticket_policy};
+use super::staff_checks::{
+    check_closing_command, check_seen_seq_exists, check_ticket_policy, check_translated_message,
+};
 use crate::conversation::append::CommandDecision;
 use crate::conversation::command::{
     Command, CommandOutcome, DeliveryCommand, OpeningCommand, PartCommand,
@@ -60,6 +62,7 @@ pub(crate) fn decide_command(
     }
     check_ticket_policy(conversation, origin, &by, command, rules)?;
     check_seen_seq_exists(conversation, &by, command)?;
+    check_translated_message(conversation, command)?;
     check_closing_command(conversation, &by, command, rules)?;
     if let Command::ScheduleReply { seen_seq, .. } = command {
         conversation.thread.latest_messages().check_all_seen(&by, *seen_seq)?;

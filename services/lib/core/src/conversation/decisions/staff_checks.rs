@@ -7,6 +7,7 @@ use crate::conversation::parts::latest_messages::UNSEEN_MESSAGE;
 use crate::conversation::parts::request::Exchange;
 use crate::conversation::state::Conversation;
 use crate::conversation::values::CommandError;
+use crate::ids::Seq;
 use crate::principal::{Origin, Participant, ParticipantKind};
 use crate::rules::{RuleAction, RuleEngine};
 
@@ -23,6 +24,22 @@ pub(crate) fn check_seen_seq_exists(
     } else {
         Ok(())
     }
+}
+
+/// A note with the original of a translated reply is removed with that reply. So it must not come
+/// after the removal, because nothing would remove it then.
+pub(crate) fn check_translated_message(
+    conversation: &Conversation,
+    command: &Command,
+) -> Result<(), CommandError> {
+    let Command::Note { translated_seq: Some(seq), .. } = command else { return Ok(()) };
+    if *seq == Seq::ZERO || *seq > conversation.head_seq() {
+        return Err(CommandError::Invalid("translated_seq names no event"));
+    }
+    if conversation.thread.removed_messages().contains(seq) {
+        return Err(CommandError::InvalidState("the translated message was removed"));
+    }
+    Ok(())
 }
 
 /// Stops the staff from resolving or snoozing over a message that they have not seen.

@@ -1,6 +1,8 @@
 //! Tests that erased text is no longer stored, and that no event follows an erasure.
 
 use super::*;
+use crate::ids::Seq;
+use crate::principal::Audience;
 
 const MARKER_TEXT: &str = "Mark7Qx";
 
@@ -186,4 +188,31 @@ fn removed_messages_leave_no_copy_in_the_state() {
     assert!(conversation.labels.has_rating(4, ""));
     let contact = conversation.readers.correspondents().contact().unwrap();
     assert_eq!([&*conversation.summary().preview, &*contact.text], [""; 2]);
+}
+
+#[test]
+fn translated_note_needs_an_earlier_message_that_was_not_removed() {
+    let mut conversation = conversation_with_ann();
+    conversation.run_command(&agent_origin(ANN), &send_command("m1", "Hola"), 120);
+    let reply = conversation.head_seq();
+    let mut add_original = |seq: Seq, removes_reply: bool| {
+        if removes_reply {
+            let remove = Command::RemoveMessage { seq: reply, audience: Audience::Public };
+            conversation.run_command(&Origin::System, &remove, 130);
+        }
+        let note = Command::Note {
+            client_msg_id: "original".parse().unwrap(),
+            text: "Hello".into(),
+            mentions: vec![],
+            attachments: vec![],
+            translated_seq: Some(seq),
+            translation_language: None,
+        };
+        conversation.clone().try_command(&agent_origin(ANN), &note, 140)
+    };
+
+    assert!(add_original(reply, false).is_ok());
+    assert_rejected!(add_original(Seq::ZERO, false), Invalid);
+    assert_rejected!(add_original(reply.next(), false), Invalid);
+    assert_rejected!(add_original(reply, true), InvalidState);
 }
