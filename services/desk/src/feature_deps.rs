@@ -1,4 +1,4 @@
-//! What the handlers and jobs of all features may use.
+//! The dependencies that the handlers and jobs of all features share.
 
 use crate::site_records::SiteRecords;
 use frontdesk_desk_rpc::assistant::Assistant;

@@ -18,10 +18,13 @@ impl Models {
     pub async fn test(&self, site: &SiteId, job: ModelJob) -> Result<(), ApiError> {
         let prompt = ModelTurn::sample_prompt();
         match job {
-            ModelJob::Chat => match is_model_step(&self.chat(site, &prompt).await?.text) {
-                true => Ok(()),
-                false => Err(ApiError::Conflict(problem::model_returns_no_step().into())),
-            },
+            ModelJob::Chat => {
+                if is_model_step(&self.chat(site, &prompt).await?.text) {
+                    Ok(())
+                } else {
+                    Err(ApiError::Conflict(problem::model_returns_no_step().into()))
+                }
+            }
             ModelJob::Embeddings => {
                 self.embed_at_endpoint(site, prompt.caller, &["Hello".into()]).await.map(drop)
             }

@@ -27,9 +27,10 @@ pub(crate) enum PlatformError {
 
 impl From<ApiError> for PlatformError {
     fn from(error: ApiError) -> Self {
-        match error.is_retryable() {
-            true => Self::Later(error.to_string(), None),
-            false => Self::Never(error.to_string()),
+        if error.is_retryable() {
+            Self::Later(error.to_string(), None)
+        } else {
+            Self::Never(error.to_string())
         }
     }
 }

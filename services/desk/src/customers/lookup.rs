@@ -27,9 +27,10 @@ pub(crate) async fn resolve_customer_id(
     text: &str,
 ) -> Result<VisitorId, DeskError> {
     let visitor = parse_customer_id(site, text)?;
-    match text.starts_with(EMAIL_PREFIX) {
-        true => Ok(store.find_current_owner(site, visitor).await?),
-        false => Ok(visitor),
+    if text.starts_with(EMAIL_PREFIX) {
+        Ok(store.find_current_owner(site, visitor).await?)
+    } else {
+        Ok(visitor)
     }
 }
 

@@ -58,9 +58,10 @@ async fn preview_import(
 }
 
 fn blame_login(failure: ImportSourceFailure) -> ApiError {
-    match failure.is_about_token() {
-        true => ApiError::field_problem("login.token", &problem::import_source_rejects_token()),
-        false => ApiError::field_problem("login.url", &failure.to_problem()),
+    if failure.is_about_token() {
+        ApiError::field_problem("login.token", &problem::import_source_rejects_token())
+    } else {
+        ApiError::field_problem("login.url", &failure.to_problem())
     }
 }
 

@@ -69,9 +69,10 @@ pub(super) async fn list_questions(
         sorted.iter().map(|q| (q.text.to_lowercase(), (q.article, q.at))).collect();
     let articles = call.feature.load_site_articles(site).await?;
     let changes: HashMap<_, _> = articles.articles.iter().map(|a| (a.id, a.updated_at)).collect();
-    let (asked, weight) = match request.sorted {
-        true => (sorted.into_iter().take(MAX_MATCHED_QUESTIONS).collect(), 1),
-        false => read_recent_questions(&call).await?,
+    let (asked, weight) = if request.sorted {
+        (sorted.into_iter().take(MAX_MATCHED_QUESTIONS).collect(), 1)
+    } else {
+        read_recent_questions(&call).await?
     };
     let texts = Vec::from_iter(asked.iter().map(|question| question.text.clone()));
     let groups = assistant.group_questions(texts.clone()).await?;

@@ -1,4 +1,4 @@
-//! What the calls to a language model have cost. Events and budgets count in the same units.
+//! The cost of calls to a language model. Events and budgets count in the same units.
 
 use serde::{Deserialize, Serialize};
 

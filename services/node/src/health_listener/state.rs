@@ -1,4 +1,4 @@
-//! What the routes of the health listener know about their process.
+//! The facts about this process that the routes of the health listener share.
 
 use super::admin_token::AdminToken;
 use super::debug::DebugPages;

@@ -1,4 +1,4 @@
-//! What a session keeps about its open connection and about the next one.
+//! The state of a session's open connection and of its next one.
 
 use crate::connection::GatewayConnection;
 use crate::disconnect::DisconnectReason;

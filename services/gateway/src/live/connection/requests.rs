@@ -313,9 +313,10 @@ impl<C: ClientTransport> ClientConnection<C> {
             .backlog
             .front()
             .is_none_or(|frame| matches!(frame.request, Some(Request::Send(_))));
-        match is_staff && may_be_message {
-            true => MAX_RUNNING_REQUESTS_BEFORE_STAFF_MESSAGE,
-            false => MAX_RUNNING_REQUESTS,
+        if is_staff && may_be_message {
+            MAX_RUNNING_REQUESTS_BEFORE_STAFF_MESSAGE
+        } else {
+            MAX_RUNNING_REQUESTS
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What a connection needs from its transport. The implementations are in `transports`.
+//! The interface between a connection and its transport. The implementations are in `transports`.
 
 use crate::live::frames::outbox::Outbox;
 use bytes::Bytes;

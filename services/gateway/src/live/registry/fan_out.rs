@@ -1,4 +1,4 @@
-//! What happened when one delivery was handed to all the connections that it concerns.
+//! The result of handing one delivery to all the connections that it concerns.
 
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct FanOutResult {

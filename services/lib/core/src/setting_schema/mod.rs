@@ -1,4 +1,4 @@
-//! What a setting of a site declares about itself in the JSON Schema, such as `#[schemars(transform
+//! The annotations that a site's setting adds to the JSON Schema, such as `#[schemars(transform
 //! = Format::…)]`. `site::schema` in `frontdesk-desk-core` assembles the schema and checks values.
 
 mod format;

@@ -13,9 +13,10 @@ fn only_a_wish_in_the_comment_of_a_widget_survey_reopens() {
             let mut chat = question_for_ann(rules);
             chat.run_command(&agent_origin(ANN), &send_command("a", "Sent"));
             chat.run_command(&agent_origin(ANN), &Command::RESOLVE);
-            let rating = match has_own_survey {
-                true => chat.answer_for_open_question("5", comment),
-                false => Command::Rate { score: 5, comment: comment.into() },
+            let rating = if has_own_survey {
+                chat.answer_for_open_question("5", comment)
+            } else {
+                Command::Rate { score: 5, comment: comment.into() }
             };
 
             chat.run_command(&visitor_origin(), &rating);

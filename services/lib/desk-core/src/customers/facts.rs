@@ -1,4 +1,4 @@
-//! What one conversation says about its customer.
+//! The facts that one conversation has about its customer.
 
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{ConversationSummary, Event, EventBody, is_messenger};

@@ -80,7 +80,7 @@ pub enum PersonalData {
     },
     /// Selects those of these erased conversations that the feature still needs.
     DelaysDeletion(fn(&SiteId, &[ConversationId]) -> Statement),
-    /// Rows that outlast an erasure. Of a customer they may hold only ids, hashes and figures.
+    /// Rows that outlast an erasure. They may hold only ids, hashes and figures about a customer.
     Kept { tables: &'static [&'static str], reason: &'static str },
     /// Free text, which has no source to follow. Export and erasure name it: see `searched_texts!`.
     Searched(TextPlace),

@@ -1,4 +1,4 @@
-//! What happens after a task has failed, and what a task must provide to be started again.
+//! The policy for a task that has failed, and the requirements for starting it again.
 
 /// The consequence when a task panics, or returns before its supervisor stops.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]

@@ -1,4 +1,4 @@
-//! What a chat model has decided in one step, after the checks have accepted it.
+//! A chat model's decision in one step, after the checks have accepted it.
 
 use crate::article_matcher::FoundSection;
 use crate::assistant::TranscriptLine;

@@ -1,4 +1,4 @@
-//! What a turn has collected so far: the found sections, the results of actions and its steps.
+//! The state of a running turn: the found sections, the results of actions and its steps.
 
 use crate::actions::{ActionConfig, ActionKind};
 use crate::article_matcher::FoundSections;
