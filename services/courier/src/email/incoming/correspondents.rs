@@ -130,22 +130,26 @@ impl EmailReceiver {
         ids.extend(
             email.references.iter().filter_map(|id| Some(key.parse_message_id(id)?.conversation)),
         );
+        let signed_ids = ids.clone();
         for other in others.iter().take(MAX_SEARCHED_RECIPIENTS) {
             let threads = self.find_unsigned_threads(&site.id, email, other.as_str()).await?;
             ids.extend(threads.iter().map(|thread| thread.summary.id));
         }
 
         for thread in self.load_threads(ids).await? {
+            let is_signed = signed_ids.contains(&thread.summary.id);
+            let thread = FoundThread { is_signed, has_sender_in_copy: true, ..thread };
             let summary = &thread.summary;
             let is_addressed = others.iter().any(|to| thread.has_address(to));
             if summary.site == site.id
                 && summary.verified_email().is_some()
                 && is_addressed
                 && !summary.is_side_conversation()
+                && sender.check_for_continuing(&thread.as_candidate()).is_some()
             {
                 let (events, _) = read_events_before(&self.context, summary.id, Seq::ZERO).await?;
                 if is_in_copy(&events, from) {
-                    return Ok(Some(FoundThread { has_sender_in_copy: true, ..thread }));
+                    return Ok(Some(thread));
                 }
             }
         }

@@ -21,7 +21,8 @@ const MAX_CANDIDATES: usize = 4;
 
 pub(super) struct FoundThread {
     pub(super) summary: ConversationSummary,
-    /// The email has our Message-ID or plus-address for the conversation's present address.
+    /// The email has our Message-ID or plus-address for the conversation's present address. For a
+    /// sender in Cc, any of our ids for the conversation counts.
     pub(super) is_signed: bool,
     pub(super) has_sender_in_copy: bool,
 }

@@ -16,9 +16,10 @@
 //!
 //! Four cases have rules of their own:
 //!
-//! - A person in Cc has another address, and may continue the conversation with any reference.
-//!   Their email must also go to the customer, the conversation's address must be verified, and the
-//!   sender must be more than a claim (`correspondents.rs`).
+//! - A person in Cc has another address, but needs the same kind of reference as the owner, because
+//!   a stranger can forge their `From` just as well. Any of our signed ids for the conversation
+//!   counts, such as that of their copy. Their email must also go to the customer, and neither of
+//!   the two addresses may be only a claim (`correspondents.rs`).
 //! - A visitor may have typed Ada's address into a chat, and can still read that chat. Her answer
 //!   to our email must not land there, so it goes to a linked conversation, which the staff sees in
 //!   one thread with the chat (`linked_conversations.rs`).
@@ -84,7 +85,7 @@ impl EmailSender<'_> {
         candidate: &ThreadCandidate<'_>,
     ) -> Option<SenderCheck> {
         if candidate.has_sender_in_copy {
-            return Some(self.check);
+            return self.has_sufficient_reference(candidate).then_some(self.check);
         }
         if !self.has_address_of(candidate) {
             return None;
@@ -97,12 +98,7 @@ impl EmailSender<'_> {
             SenderCheck::Claimed => has_started_it,
             // The claimant would read the owner's email.
             _ if !candidate.check.joins_record() => false,
-            // The other system's emails have no signed id, and we cannot know how it checked
-            // senders.
-            SenderCheck::Unverified if candidate.is_imported => true,
-            // A block for a forged email would otherwise hit the owner's verified conversation
-            // (test `block_and_budget_of_weak_evidence_spare_the_owner`).
-            check => candidate.is_signed || check == candidate.check,
+            _ => self.has_sufficient_reference(candidate),
         };
 
         // A signed-in customer may have had our emails sent to another address before, so only the
@@ -110,6 +106,14 @@ impl EmailSender<'_> {
         let answers_our_email =
             self.check == SenderCheck::Unverified && candidate.is_signed && has_started_it;
         may_continue.then_some(if answers_our_email { SenderCheck::Verified } else { self.check })
+    }
+
+    /// A block for a forged email would otherwise hit the owner's verified conversation (test
+    /// `block_and_budget_of_weak_evidence_spare_the_owner`).
+    fn has_sufficient_reference(&self, candidate: &ThreadCandidate<'_>) -> bool {
+        // The other system's emails have no signed id, and we cannot know how it checked senders.
+        let continues_import = self.check == SenderCheck::Unverified && candidate.is_imported;
+        candidate.is_signed || self.check == candidate.check || continues_import
     }
 
     /// Whether the email must continue in a conversation that is linked to this one. A claimant
@@ -185,6 +189,25 @@ mod tests {
             let sender = EmailSender { address: "ada@x", check, visitor };
             let cited = conversation_of_ada(of_conversation, false);
             assert!(!sender.needs_linked_conversation(&cited), "{check:?}");
+        }
+    }
+
+    #[test]
+    fn person_in_cc_needs_a_signed_id_unless_checked_like_the_customer() {
+        let visitor = VisitorId::from_uuid(Uuid::max());
+
+        for (check, of_conversation, expected) in [
+            (Unverified, Verified, [true, false]),
+            (Verified, Unverified, [true, false]),
+            (Verified, Verified, [true, true]),
+        ] {
+            let sender = EmailSender { address: "bob@x", check, visitor };
+            let continues = [true, false].map(|is_signed| {
+                let cited = conversation_of_ada(of_conversation, is_signed);
+                let candidate = ThreadCandidate { has_sender_in_copy: true, ..cited };
+                sender.check_for_continuing(&candidate).is_some()
+            });
+            assert_eq!(continues, expected, "{check:?} in {of_conversation:?}");
         }
     }
 
