@@ -149,12 +149,20 @@ fn deliver_to_follower<'a>(
     }
 }
 
-/// Many kinds of events can end a restricted agent's access. The agent reads them from the
-/// conversation's owner, which ends the subscription with an error if one has.
+/// Whether the event may have ended this reader's access, without saying so. The reader then reads
+/// it from the conversation's owner, which ends the subscription with an error if it has.
 fn needs_access_check(reader: &Principal, event: &LiveEvent<'_>) -> bool {
-    let is_message = |event: v1::Event| matches!(event.body, Some(Body::Message(_)));
-    reader.role == UserRole::RestrictedAgent
-        && !v1::Event::decode(event.encoded_event).is_ok_and(is_message)
+    if reader.role == UserRole::RestrictedAgent {
+        let is_message = |event: v1::Event| matches!(event.body, Some(Body::Message(_)));
+        return !v1::Event::decode(event.encoded_event).is_ok_and(is_message);
+    }
+
+    // Any agent may read a conversation that is not live, but only its participants may read on
+    // once it waits in a queue. The state comes with the first event of the commit that queues it.
+    let is_waiting = |push: v1::EventPush| {
+        push.state.is_some_and(|state| state.phase() == v1::ConversationPhase::Waiting)
+    };
+    reader.role.reads_like_agent() && v1::EventPush::decode(event.staff_state).is_ok_and(is_waiting)
 }
 
 /// The first event that this reader may not see, if the event ends their access. An agent who

@@ -204,6 +204,30 @@ fn replaced_agent_stops_following() {
 }
 
 #[test]
+fn agent_must_ask_the_owner_once_a_chat_waits_again() {
+    let (registry, [agent, supervisor]) = start_following([Agent, Supervisor], 4);
+    let phase = v1::ConversationPhase::Waiting.into();
+    let state = Some(Box::new(v1::ConversationState { phase, ..Default::default() }));
+
+    registry.deliver_event(&LiveEvent {
+        conversation: conversation_id(),
+        seq: Seq::new(5),
+        previous_public_seq: Seq::new(4),
+        is_staff_only: false,
+        encoded_event: &encoded_event(5),
+        staff_state: &v1::EventPush { state, ..Default::default() }.encode_to_vec(),
+        visitor_state: &[],
+        access_change: None,
+        trace: None,
+    });
+    publish_event(&registry, 6, 5, false, None);
+
+    assert_eq!((take_received_seqs(&agent), take_received_seqs(&supervisor)), (vec![], vec![5, 6]));
+    let step = registry.next_history_step(conversation_id(), &agent);
+    assert!(matches!(step, Some(HistoryReadStep::ReadPage { .. })), "{step:?}");
+}
+
+#[test]
 fn guests_keep_following_after_reassignment() {
     let (registry, [old_agent, guest]) = start_following([Agent, Agent], 4);
     let rights =
