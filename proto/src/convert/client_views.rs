@@ -49,8 +49,8 @@ fn visitor_to_proto(summary: &ConversationSummary, is_for_staff: bool) -> v1::Pa
     visitor
 }
 
-/// A conversation as a reader may see it. To a visitor an offer looks like
-/// waiting, and tags do not exist.
+/// A conversation as a reader may see it. No staff-only event may change a visitor's state, so an
+/// offer looks like waiting, and each field that such an event can change is left out.
 pub fn summary_to_conversation_state(
     summary: &ConversationSummary,
     audience: Audience,
@@ -66,6 +66,10 @@ pub fn summary_to_conversation_state(
     };
 
     let head = if is_staff { summary.head_seq } else { summary.public_head_seq };
+    // A move shows to the visitor only while the conversation waits.
+    let shows_queue = is_staff || phase == v1::ConversationPhase::Waiting;
+    let assignee = summary.assignee.as_ref().filter(|_| is_staff);
+    let email_address = summary.email_address.as_deref().filter(|_| is_staff);
     let is_open = phase != v1::ConversationPhase::Resolved;
     let visitor_left_at = match summary.alarm_tracker.visitor_connection {
         Some(VisitorConnection::Disconnected { since }) if is_staff && is_open => Some(since),
@@ -81,10 +85,10 @@ pub fn summary_to_conversation_state(
     v1::ConversationState {
         conversation_id: summary.id.to_string(),
         phase: phase.into(),
-        queue: summary.queue.to_string(),
+        queue: if shows_queue { summary.queue.to_string() } else { String::new() },
         visitor: Some(visitor_to_proto(summary, is_staff)),
         agent,
-        assignee: summary.assignee.as_ref().filter(|_| is_staff).map(participant_to_proto),
+        assignee: assignee.map(participant_to_proto),
         rating: summary.rating.filter(|_| is_staff).map_or(0, u32::from),
         last_customer_message: last_message.map(|last| last.text.to_string()).unwrap_or_default(),
         last_customer_message_at: last_message.map(|last| timestamp_to_proto(last.at)),
@@ -103,13 +107,13 @@ pub fn summary_to_conversation_state(
         unread: is_staff && summary.is_unread(),
         head_seq: head.get(),
         started_at: Some(timestamp_to_proto(summary.started_at)),
-        last_event_at: Some(timestamp_to_proto(summary.last_activity_at())),
+        last_event_at: is_staff.then(|| timestamp_to_proto(summary.last_activity_at())),
         visitor_read_seq: summary.visitor_read_seq.get(),
-        agent_read_seq: summary.agent_read_seq.get(),
+        agent_read_seq: summary.agent_read_seq.min(head).get(),
         tags: if is_staff { strings(&summary.tags) } else { Vec::new() },
         attributes: if is_staff { summary.attributes.to_wire() } else { Default::default() },
         language: summary.language.to_string(),
-        email_address: summary.email_address.as_deref().unwrap_or_default().to_owned(),
+        email_address: email_address.unwrap_or_default().to_owned(),
         addresses: summary
             .addresses
             .iter()
@@ -130,9 +134,10 @@ pub fn summary_to_conversation_state(
         erased: summary.erased,
         reference: summary.reference.to_string(),
         customer_state: summary.phase.customer_state().to_proto().into(),
-        snoozed: summary.phase.snooze().map(|snooze| {
-            tickets::snoozed_to_proto(summary.assignee.as_ref(), snooze.until, snooze.wakes_on)
-        }),
+        snoozed: summary
+            .phase
+            .snooze()
+            .map(|snooze| tickets::snoozed_to_proto(assignee, snooze.until, snooze.wakes_on)),
         due_times: due_times.map(Wire::to_wire).collect(),
         fields: ticket.map(|t| t.fields.to_wire()).unwrap_or_default(),
         preview: String::new(),

@@ -76,7 +76,10 @@ impl StatePush {
 mod tests {
     use super::*;
     use crate::testing::SessionsFixture;
+    use frontdesk_core::conversation::{ConversationPhase, Snooze, WakesOn};
     use frontdesk_core::ids::{Seq, VisitorId};
+    use frontdesk_core::principal::Participant;
+    use frontdesk_core::time::Millis;
     use frontdesk_store::journal::Record;
 
     fn event(audience: Audience, access_change: Option<ReadAccessChange>) -> EncodedEvent {
@@ -88,6 +91,28 @@ mod tests {
             payload: Bytes::new(),
         };
         EncodedEvent { record, access_change: access_change.map(Box::new), trace: None }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn work_of_the_staff_leaves_the_visitors_state_alone() {
+        let (fixture, id, _) = SessionsFixture::with_chat().await;
+        let mut before = fixture.summary(id).await;
+        let snooze = Snooze { since: before.started_at, until: None, wakes_on: WakesOn::Reply };
+        before.phase = ConversationPhase::Snoozed(snooze);
+        before.agent_read_seq = before.head_seq;
+
+        let mut after = before.clone();
+        after.head_seq = before.head_seq.next();
+        after.agent_read_seq = after.head_seq;
+        after.last_event_at = before.last_event_at + Millis::from_secs(1);
+        after.assignee = Some(Participant::system_participant());
+        after.queue = "fraud".parse().unwrap();
+        after.email_address = Some("corrected@customer.test".into());
+        after.tags = vec!["rude".into()];
+        after.rating = Some(1);
+
+        let encode = |summary| encode_pushed_state(summary, Audience::Public);
+        assert_eq!(encode(&after), encode(&before));
     }
 
     #[tokio::test(start_paused = true)]
