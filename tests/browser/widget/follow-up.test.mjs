@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { retryUntilPassing, saveScreenshot } from "../support/browser.mjs";
+import { expectGoodPage, retryUntilPassing, saveScreenshot } from "../support/browser.mjs";
 import { frontdesk, setUpFixture } from "../support/fixture.mjs";
 import { click, endChat, openWidget, sendVisitorMessage, submitStartForm } from "../support/user-actions.mjs";
 
@@ -43,10 +43,10 @@ test("a visitor who has left rates the chat through the link in an email", async
     await page.goto(frontdesk.mailbox);
     await email.getByText("Hello Emmy, please rate us.").waitFor({ timeout: 1_000 });
   }, 40_000);
-  await page.goto(await email.getByRole("link", { name: "Open the conversation" }).getAttribute("href"));
-  const question = page.locator(".question", { hasText: "How was yesterday's chat?" });
-  await question.getByRole("radio", { name: "4 of 5" }).check();
-  await saveScreenshot(page, "portal-rating");
+  assert.equal(await email.getByRole("link", { name: "Open the conversation" }).count(), 0);
+  await page.goto(await email.getByRole("link", { name: "4 ★" }).getAttribute("href"));
+  assert.ok(await page.getByRole("radio", { name: "4 of 5" }).isChecked());
+  await expectGoodPage(reader, "portal-rating");
   await click(page, "Send rating");
   await page.getByText("Thank you for your rating").waitFor();
   await saveScreenshot(page, "portal-rated");
@@ -56,7 +56,6 @@ test("a visitor who has left rates the chat through the link in an email", async
   });
   // The visitor has only typed the address, and may be another person.
   assert.equal(await visitor.page.getByRole("log").getByText(/★|4\/5|Noted, thanks/).count(), 0);
-  assert.equal(await page.locator(".ticket-status").getByText("Resolved").count(), 1);
 });
 
 test("words through the link of a typed address start a private conversation", async () => {

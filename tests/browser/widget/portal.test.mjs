@@ -40,12 +40,12 @@ email: { sender_address: support@demo.example, unread_after: 1s }
 
 const waitForState = (text) => customer.page.locator(".ticket-status").getByText(text).waitFor();
 
-/** Waits until the newest email contains the text, and returns the email's link to the portal. */
+/** Waits until the newest email contains the text, and returns the email's link to the portal, if any. */
 async function waitForEmail(text) {
   return retryUntilPassing(async () => {
     const mailbox = await (await fetch(frontdesk.mailbox)).text();
     assert.ok(mailbox.includes(text), mailbox);
-    return mailbox.match(/http:[\w.:/]+\/portal\/(\?verify)?#\w+/)[0];
+    return mailbox.match(/http:[\w.:/]+\/portal\/#\w+/)?.[0];
   });
 }
 
@@ -58,8 +58,28 @@ test("the visitor asks for the transcript by email", async () => {
   await form.getByRole("button", { name: "Send" }).click();
   await form.getByText("We will send the transcript to emmy@customer.example.").waitFor();
   await click(visitor, "Done");
-  await waitForEmail("My invoice is wrong");
+  assert.equal(await waitForEmail("My invoice is wrong"), undefined, "a typed address gets no link");
   await visitor.page.goto("about:blank");
+});
+
+test("the agent's word verifies an address everywhere", async () => {
+  const places = [".conversation-row", ".conversation-header", ".reply-readers", ".customer-address"];
+  const waitForMarks = async (name) => {
+    for (const place of places) await agent.page.locator(place).getByRole("img", { name }).waitFor();
+  };
+  await waitForMarks("Not verified");
+  assert.deepEqual(await agent.page.locator(".reply-readers li").allTextContents(), [
+    "the visitor on your website",
+    "emmy@customer.example",
+  ]);
+  await saveScreenshot(agent.page, "address-claimed");
+
+  await agent.page.getByRole("button", { name: "Actions for emmy@customer.example" }).click();
+  await agent.page.getByRole("menuitem", { name: "Mark as verified" }).click();
+
+  await waitForMarks(/Verified$/);
+  await agent.page.getByText("anybody with the email’s link").waitFor();
+  await expectGoodPage(agent, "address-verified");
 });
 
 test("the link opens the conversation, also after a reload", async () => {
@@ -70,46 +90,7 @@ test("the link opens the conversation, also after a reload", async () => {
   await waitForState(/^Reference \w{5}-\w{5}$/);
   await customer.page.reload();
   await customer.page.getByRole("log").getByText("Which order is it?").waitFor();
-  await customer.page.getByText("Your reply starts a private conversation").waitFor();
   await expectGoodPage(customer, "portal");
-});
-
-test("a link verifies nothing in another browser, or with a token that it did not ask for", async () => {
-  const { page } = customer;
-  const failure = page.getByText("Your address is not verified.");
-  await page.getByRole("button", { name: "It was me" }).click();
-  await failure.waitFor();
-
-  await visitor.page.goto(shop.addPage());
-  const stored = await visitor.page.evaluate(
-    () => Object.entries(localStorage).find(([key]) => key.endsWith("token"))[1],
-  );
-  await page.goto(shop.addPage());
-  await page.goto(link.replace(/#.*/, `#visitor=${encodeURIComponent(stored)}`), {
-    referer: new URL("/", page.url()).href,
-  });
-  await failure.waitFor();
-});
-
-test("one click of the agent and one of the customer verify an address everywhere", async () => {
-  const places = [".conversation-row", ".conversation-header", ".reply-readers", ".customer-address"];
-  const waitForMarks = async (name) => {
-    for (const place of places) await agent.page.locator(place).getByRole("img", { name }).waitFor();
-  };
-  await waitForMarks("Not verified");
-  assert.deepEqual(await agent.page.locator(".reply-readers li").allTextContents(), [
-    "the visitor on your website",
-    "emmy@customer.example",
-    "anybody with the email’s link",
-  ]);
-  await saveScreenshot(agent.page, "address-claimed");
-
-  await click(agent, "Ask to verify");
-  await visitor.page.goto(await waitForEmail("Verify my address"), { waitUntil: "commit" });
-
-  await visitor.page.getByText("Your address is verified.").waitFor();
-  await waitForMarks(/Verified$/);
-  await expectGoodPage(agent, "address-verified");
 });
 
 test("the customer sees when the conversation is resolved, and can continue it", async () => {
@@ -133,7 +114,7 @@ test("an unknown link explains what to do", async () => {
   await expectGoodPage(customer, "portal-unknown-link");
 });
 
-test("removing an address warns first, and the one that its owner has verified stays", async () => {
+test("removing an address warns first, and a verified one stays", async () => {
   const { page } = agent;
   const findMenu = (address) => page.getByRole("button", { name: `Actions for ${address}` });
   const remove = async (address) => {

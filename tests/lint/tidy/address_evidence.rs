@@ -7,7 +7,6 @@ const DEFINING_FILES: [&str; 2] = ["core/src/addresses.rs", "core/src/visitor_id
 
 /// A piece of code, and parts of the paths that may contain it.
 const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
-    (".verify_by_link(", &["handlers/conversation_links.rs"]),
     (
         ".verify_by_staff(",
         &["customers/edits.rs", "desk/src/conversations/mod.rs", "conversation/parts/readers.rs"],

@@ -7,6 +7,7 @@ use frontdesk_proto::v1::{DeliveryAttempted, Event, StartConversation};
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
 use mail_parser::MessageParser;
+use serde_json::{Value, json};
 
 pub(crate) const DOCUMENT: &str = "
 email:
@@ -49,6 +50,18 @@ pub(crate) async fn start_chat(
     let id = visitor.request_or_panic(start).await.conversation_id;
     agent.wait_for_offer_and_accept(&id).await;
     (visitor, id)
+}
+
+/// Gives the staff's word for a typed address, so that its emails get a link. Returns the id of the
+/// conversation's visitor.
+pub(crate) async fn mark_as_verified(server: &TestServer, id: &str, address: &str) -> Value {
+    let supervisor = server.supervisor().await;
+    let mut found = supervisor.call_json("GetConversation", json!({ "conversationId": id })).await;
+    let visitor = found["conversation"]["visitor"]["id"].take();
+    let verified = json!([{ "address": address, "verified": true }]);
+    let edit = json!({ "customerId": visitor, "conversationId": id, "addAddresses": verified });
+    supervisor.call_json("UpdateCustomer", edit).await;
+    visitor
 }
 
 pub(crate) async fn wait_for_status(

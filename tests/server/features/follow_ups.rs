@@ -1,12 +1,10 @@
 //! Tests rules that fire after the end of a chat, and the actions mail, transcript, webhook and
 //! snooze.
 
-use crate::server::features::rules::answer_question;
+use crate::server::email::outgoing::mark_as_verified;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{
-    ConversationPhase, Event, OpenConversationLinkRequest, RuleFired, RunMacro,
-};
+use frontdesk_proto::v1::{ConversationPhase, Event, RateThroughLinkRequest, RuleFired, RunMacro};
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::fake_clock::FakeClock;
@@ -65,16 +63,10 @@ async fn wait_for_mailbox_text(server: &TestServer, text: &str) -> String {
     .await
 }
 
-/// Connects as the reader of a mail who has clicked its link.
-async fn open_link_of_email(server: &TestServer, email: &str) -> TestConnection {
-    let (_, link_end) = email.split_once("/portal/#").expect("the mail has no link");
+async fn rate_through_link_of_email(server: &TestServer, email: &str, score: u32) {
+    let (_, link_end) = email.split_once("/portal/?survey=stars#").expect("the mail has no link");
     let secret = link_end.split(['&', '"']).next().unwrap_or_default().to_owned();
-    let request = OpenConversationLinkRequest { secret, ..Default::default() };
-    let opened = server.stranger().call(request).await;
-    let token = opened.token.expect("the answer has no token").token;
-    let mut reader = server.connect_with_token(Transport::WebSocketJson, &token).await;
-    reader.subscribe_to_conversation(&opened.conversation_id).await;
-    reader
+    server.stranger().call(RateThroughLinkRequest { secret, score }).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -95,8 +87,7 @@ async fn email_of_the_next_day_leads_to_a_rating_for_the_agent() {
 
     let email = wait_for_mailbox_text(&server, "Please rate us.").await;
     assert!(email.contains("ada@customer.example") && !email.contains("early@"), "{email}");
-    let mut reader = open_link_of_email(&server, &email).await;
-    answer_question(&mut reader, "csat", "4", "").await;
+    rate_through_link_of_email(&server, &email, 4).await;
 
     let statistics =
         crate::server::features::statistics::wait_for_rated_report(&server, "agent").await;
@@ -143,6 +134,7 @@ async fn rules_call_a_webhook_for_returning_customers_and_a_macro_snoozes() {
     let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
     visitor.send_message(&id, "My lamp flickers").await;
+    mark_as_verified(&server, &id, "ada@customer.example").await;
     let conversation_id = id.clone();
     let name = "your turn".to_owned();
     agent

@@ -14,6 +14,7 @@ use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{ConversationPhase, ReopenConversation};
 use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
 use serde_json::{Value, json};
@@ -188,7 +189,36 @@ async fn person_who_has_left_cc_cannot_write_in() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn words_through_the_link_of_a_claim_are_exported_only_for_its_address() {
+async fn forged_copy_needs_our_signed_id_to_enter_a_verified_conversation() {
+    let mail_server = MailServer::start().await;
+    let options = ServerOptions::default()
+        .with_setting("courier.smtp_url", mail_server.smtp_url())
+        .with_setting("courier.trust_authentication_results", true);
+    let server = start_shop(options, "").await;
+    let poster = EmailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
+    let bob = "bob@customer.test";
+    let passed = "Authentication-Results: mx; dmarc=pass\n";
+    let first = compose_email(ADA, "1@x", &format!("{passed}Cc: {bob}\n"), "Mine");
+    let id = poster.expect_outcome("started", &first).await;
+    let from_bob = |verdict: &str, cited: &str, text: &str| {
+        let headers = format!("{verdict}Cc: {ADA}\nIn-Reply-To: <{cited}>\n");
+        compose_email(bob, &format!("{}@x", new_uuid()), &headers, text)
+    };
+
+    poster.expect_outcome("started", &from_bob("", "1@x", "Send it to my new address")).await;
+
+    assert_eq!(poster.expect_outcome("continued", &from_bob(passed, "1@x", "Me too")).await, id);
+    let copies = json!({ "conversationId": id, "addresses": [bob] });
+    supervisor.caller.call_json("SetEmailCopies", copies).await;
+    supervisor.reply_in(&id).await;
+    let copy = mail_server.wait_for_emails("bob", 1).await.remove(0);
+    let answer = from_bob("", bracketed_value(&copy, "Message-ID"), "Thanks");
+    assert_eq!(poster.expect_outcome("continued", &answer).await, id);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn replies_around_a_claim_are_exported_only_for_its_address() {
     let (mail_server, server) = start_servers("").await;
     let supervisor = Supervisor::sign_in(&server).await;
     let export =
@@ -209,9 +239,9 @@ async fn words_through_the_link_of_a_claim_are_exported_only_for_its_address() {
         assert!(!export(&of_claimant).contains("Yes?"));
 
         let ours = mail_server.wait_for_emails(mailbox, 1).await.remove(0);
-        let secret = ReadEmail::parse(&ours).word_after("/portal/#").to_owned();
-        let reply = json!({ "secret": secret, "clientMsgId": "1", "text": "My IBAN" });
-        server.stranger().call_json("ReplyThroughLink", reply).await;
+        let signed = format!("In-Reply-To: <{}>\n", bracketed_value(&ours, "Message-ID"));
+        let reply = compose_email(&format!("{mailbox}@customer.test"), "2@x", &signed, "My IBAN");
+        EmailPoster::new(&server).expect_outcome("started", &reply).await;
 
         let exported = export(&of_claimant);
         assert!(!exported.contains("My IBAN") && exported.contains("claimed_conversation"));

@@ -38,7 +38,7 @@ fn assert_only(names: &str, is_selected: impl Fn(&ApiMethod) -> bool) {
 fn few_methods_are_open_to_strangers_and_visitors() {
     assert_only(
         "IssueVisitorToken IssueVisitorChallenge SignIn CountInvitation OpenConversationLink \
-         ReplyThroughLink \
+         RateThroughLink \
          RequestPasswordReset ReadPasswordLink UsePasswordLink SetUpSite DescribeWidgetHome \
          CheckUnseenConversation SearchHelp ReadHelpArticle CountHelpOutcome CountGoal SyncCall",
         |method| method.rules.callers() == Callers::Anybody,
@@ -49,9 +49,7 @@ fn few_methods_are_open_to_strangers_and_visitors() {
 fn few_methods_are_open_to_agents_and_their_bots() {
     let reading = "SearchConversations GetWaitingCount GetCannedReplyUses ListChannels GetReplyWindow \
          GetReplyReaders";
-    let sending = &format!(
-        "BlockVisitor ListChannelTemplates CountCannedReplyUse SendVerificationEmail {COPILOT}"
-    );
+    let sending = &format!("BlockVisitor ListChannelTemplates CountCannedReplyUse {COPILOT}");
     assert_only(reading, |method| method.rules.scope() == ApiKeyScope::Read);
     assert_only(sending, |method| method.rules.scope() == ApiKeyScope::Send);
     let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnTwoFactor \

@@ -209,7 +209,7 @@ async fn failing_copies_hold_up_nobody() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn corrected_address_gets_the_reply_and_the_old_one_loses_its_link() {
+async fn corrected_address_gets_the_reply_and_the_old_one_has_no_link() {
     let (email, server) = start_servers("").await;
     let supervisor = Supervisor::sign_in(&server).await;
     let caller = &supervisor.caller;
@@ -226,9 +226,7 @@ async fn corrected_address_gets_the_reply_and_the_old_one_loses_its_link() {
     let raw = email.wait_for_emails("typo", 1).await.remove(0);
     let parsed = MessageParser::default().parse(raw.as_bytes()).expect("this is no mail");
     let text = parsed.body_text(0).expect("the mail has no text");
-    let secret = text.split_once("/portal/#").and_then(|(_, rest)| rest.split_whitespace().next());
-    let link = json!({ "secret": secret });
-    assert_eq!(call(&server, "", "OpenConversationLink", link.clone()).await.0, 200);
+    assert!(!text.contains("/portal/"), "{text}");
 
     edit("removeAddresses", "typo@example.com").await;
     let lost =
@@ -244,5 +242,4 @@ async fn corrected_address_gets_the_reply_and_the_old_one_loses_its_link() {
     assert!(email.wait_for_emails("dana", 1).await[0].contains("Monday"));
     assert_eq!(supervisor.read_messages(id).await.len(), 4);
     assert_eq!(email.read_mailbox("typo").len(), 1);
-    assert_eq!(call(&server, "", "OpenConversationLink", link).await.0, 404);
 }

@@ -1,20 +1,21 @@
 //! Tests what the link in a mail allows.
 
-use crate::server::email::outgoing::{DOCUMENT, ReadEmail, start_chat, start_server_with_document};
+use crate::server::email::outgoing::{
+    DOCUMENT, ReadEmail, mark_as_verified, start_chat, start_server_with_document,
+};
 use crate::server::features::rules::answer_question;
 use crate::server::features::staff_accounts::call;
 use frontdesk_client::{Transport, upload_attachment};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
-    Answer, Cursor, EmailTranscript, ErrorCode, GetHistory, Hello, IssueVisitorTokenRequest,
-    ListConversations, ProvideContact, RateConversation, RefreshToken, ReopenConversation,
-    RunMacro, SendMessage, StartConversation, Subscribe, Token,
+    Answer, Cursor, ErrorCode, GetHistory, Hello, IssueVisitorTokenRequest, ListConversations,
+    ProvideContact, RefreshToken, ReopenConversation, RunMacro, SendMessage, StartConversation,
+    Subscribe, Token,
 };
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
-use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
 use serde_json::{Value, json};
 
 const WEB_SOCKET: Transport = Transport::WebSocketJson;
@@ -34,13 +35,13 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     let server = start_server_with_document(options, DOCUMENT).await;
     let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "en").await;
+    mark_as_verified(&server, &id, "ada@customer.test").await;
     let other_id = visitor.start_conversation("a private matter").await.conversation_id;
     agent.send_message(&id, "It arrives tomorrow.").await;
     let received = ReadEmail::parse(&mail_server.wait_for_emails("ada", 1).await[0]);
     let secret = received.word_after("/portal/#");
     assert_eq!(open_link(&server, &secret[1..]).await.0, 404);
     let (_, opened) = open_link(&server, secret).await;
-    assert_eq!(opened["isAddressClaimed"], true);
     let token = opened["token"]["token"].as_str().expect("the answer has no token");
 
     let cursor = |id: &str| Cursor { conversation_id: id.into(), ..Cursor::default() };
@@ -54,20 +55,6 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
         Request::Start(StartConversation { conversation_id: new_uuid(), ..Default::default() }),
         Request::ProvideContact(contact(&id, "eve@customer.test")),
         Request::Send(new_message(&other_id, "hello")),
-        Request::Send(new_message(&id, "My IBAN")),
-        Request::Rate(RateConversation {
-            conversation_id: id.clone(),
-            score: 1,
-            comment: "IBAN".into(),
-        }),
-        Request::EmailTranscript(EmailTranscript {
-            conversation_id: id.clone(),
-            email: "friend@customer.test".into(),
-        }),
-        Request::EmailTranscript(EmailTranscript {
-            conversation_id: id.clone(),
-            email: String::new(),
-        }),
         Request::Subscribe(Subscribe { cursor: Some(cursor(&other_id)) }),
         Request::GetHistory(GetHistory { conversation_id: other_id.clone(), ..Default::default() }),
     ] {
@@ -76,8 +63,9 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     }
     expect_no_wider_token(&server, &mut portal, token, &opened["token"]["subject"]["id"]).await;
     let own_token = visitor.request_or_panic(RefreshToken::default()).await.token;
-    let upload = upload_attachment(&server.gateway_address(), token, &id, "a.txt", b"IBAN").await;
-    assert!(upload.is_err(), "the claimant would get the file");
+    portal.send_message(&id, "Thank you!").await;
+    agent.wait_for_message("Thank you!").await;
+    expect_files_of_one_conversation(&server, [token, &own_token], [&id, &other_id]).await;
 
     agent.resolve_conversation(&id).await;
     visitor.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
@@ -90,27 +78,11 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     assert_eq!(answer.expect_err("the old link connects").code(), ErrorCode::Unauthenticated);
     assert_eq!(portal.wait_for_close().await, 4200);
     agent.wait_for_offer_and_accept(&id).await;
+    mark_as_verified(&server, &id, "bob@customer.test").await;
     agent.send_message(&id, "It arrives today.").await;
     let received = ReadEmail::parse(&mail_server.wait_for_emails("bob", 1).await[0]);
     let secret = received.word_after("/portal/#");
     let (_, opened) = open_link(&server, secret).await;
-    let stranger = json!(server.request_visitor_token().await.token);
-    for token in [&opened["token"]["token"], &stranger] {
-        let request = json!({ "secret": secret, "visitorToken": token });
-        let (_, answer) = call(&server, "", "OpenConversationLink", request).await;
-        assert_eq!(answer["isAddressClaimed"], true, "only the claimant's own token is a proof");
-    }
-    for token in [own_token.as_str(), ""] {
-        let request = json!({ "secret": secret, "visitorToken": token });
-        let (status, answer) = call(&server, "", "OpenConversationLink", request).await;
-        assert_eq!(status, 200);
-        assert_ne!(answer["isAddressClaimed"], true, "the conversation keeps its verification");
-    }
-    let (_, verified) = open_link(&server, secret).await;
-    let token = verified["token"]["token"].as_str().expect("the answer has no token");
-    server.connect_with_token(WEB_SOCKET, token).await.send_message(&id, "Thank you!").await;
-    agent.wait_for_message("Thank you!").await;
-    expect_files_of_one_conversation(&server, [token, &own_token], [&id, &other_id]).await;
 
     for (action, count) in [("open_link", 2), ("change_recipient", 1)] {
         let filter = json!({ "action": action, "actor": "visitor" });
@@ -132,12 +104,13 @@ rules: [{ name: form, on: hand, do: [{ ask: email }] }]
 ";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn link_changes_no_address_and_answers_in_words_only_after_a_verification() {
+async fn link_answers_questions_but_changes_no_address() {
     let mail_server = MailServer::start().await;
     let options = ServerOptions::default().with_setting("courier.smtp_url", mail_server.smtp_url());
     let server = start_server_with_document(options, QUESTIONS).await;
     let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "en").await;
+    mark_as_verified(&server, &id, "ada@customer.test").await;
     agent.send_message(&id, "It arrives tomorrow.").await;
     let received = ReadEmail::parse(&mail_server.wait_for_emails("ada", 1).await[0]);
     let (_, opened) = open_link(&server, received.word_after("/portal/#")).await;
@@ -165,56 +138,7 @@ async fn link_changes_no_address_and_answers_in_words_only_after_a_verification(
     let ask_seq = visitor.wait_for_message("Your size?").await.seq;
     let answer = Answer { ask_seq, value: "42".into(), ..Answer::default() };
     let send = SendMessage { answer: Some(Box::new(answer)), ..new_message(&id, "") };
-    let error = portal.request_reply(Request::Send(send.clone())).await.expect_err("it was sent");
-    assert_eq!(error.code(), ErrorCode::PermissionDenied, "{error:?}");
-
-    let own_token = visitor.request_or_panic(RefreshToken::default()).await.token;
-    let link = json!({ "secret": received.word_after("/portal/#"), "visitorToken": own_token });
-    let verified = server.stranger().call_json("OpenConversationLink", link).await;
-    let token = verified["token"]["token"].as_str().expect("the answer has no token");
-    server.connect_with_token(WEB_SOCKET, token).await.request_or_panic(send).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn reply_through_the_link_of_a_claim_starts_a_conversation_of_the_address() {
-    let mail_server = MailServer::start().await;
-    let options = ServerOptions::default().with_setting("courier.smtp_url", mail_server.smtp_url());
-    let server = start_server_with_document(options, DOCUMENT).await;
-    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
-    let (mut claimant, id) = start_chat(&server, &mut agent, "ada@customer.test", "en").await;
-    let claimants_token = claimant.request_or_panic(RefreshToken::default()).await.token;
-    agent.send_message(&id, "Which account?").await;
-    let received = ReadEmail::parse(&mail_server.wait_for_emails("ada", 1).await[0]);
-    let secret = received.word_after("/portal/#");
-    let reply = async |message_id: &str| {
-        let request = json!({ "secret": secret, "clientMsgId": message_id, "text": "My IBAN" });
-        let link = server.stranger().call_json("ReplyThroughLink", request).await;
-        server.stranger().call_json("OpenConversationLink", link).await
-    };
-
-    let opened = reply("1").await;
-
-    let linked = opened["conversationId"].as_str().expect("the answer has no id");
-    let token = opened["token"]["token"].as_str().expect("the answer has no token");
-    server.connect_with_token(WEB_SOCKET, token).await.send_message(linked, "And more").await;
-    for (reader, conversation, is_shown) in [
-        (token, linked, true),
-        (claimants_token.as_str(), linked, false),
-        (claimants_token.as_str(), id.as_str(), false),
-    ] {
-        let path = format!("/v1/conversations/{conversation}/transcript");
-        let transcript = server.http_client().get_with_token(reader, &path).await.body_text();
-        assert_eq!(transcript.contains("My IBAN"), is_shown, "{transcript}");
-    }
-    assert_eq!(reply("1").await["conversationId"], linked);
-    assert_ne!(reply("2").await["conversationId"], linked, "a forwarded link opens the reply");
-
-    agent.resolve_conversation(&id).await;
-    claimant.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
-    for address in ["bob@customer.test", "ada@customer.test"] {
-        claimant.request_or_panic(contact(&id, address)).await;
-        assert_eq!(open_link(&server, secret).await.0, 404, "{address}");
-    }
+    portal.request_or_panic(send).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -279,33 +203,4 @@ async fn expect_files_of_one_conversation(
             assert_eq!(status.is_success(), is_linked, "{path}: {status}");
         }
     }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn score_through_the_link_of_a_claim_reaches_only_the_staff() {
-    let mail_server = MailServer::start().await;
-    let options = ServerOptions::default().with_setting("courier.smtp_url", mail_server.smtp_url());
-    let server = start_server_with_document(options, DOCUMENT).await;
-    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
-    let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "en").await;
-    agent.send_message(&id, "It arrives tomorrow.").await;
-    let received = ReadEmail::parse(&mail_server.wait_for_emails("ada", 1).await[0]);
-    let (_, opened) = open_link(&server, received.word_after("/portal/#")).await;
-    let token = opened["token"]["token"].as_str().expect("the answer has no token");
-    let receiver = &WebhookReceiver::start(std::time::Duration::ZERO).await;
-    add_webhook(&server, "crm", &format!("url: '{}', events: [rated]", receiver.url()));
-    let before = visitor.read_history(&id).await.len();
-
-    let rating = RateConversation { conversation_id: id.clone(), score: 2, comment: String::new() };
-    server.connect_with_token(WEB_SOCKET, token).await.request_or_panic(rating).await;
-
-    let supervisor = server.supervisor().await;
-    let found = supervisor.call_json("GetConversation", json!({ "conversationId": id })).await;
-    assert_eq!(found["conversation"]["rating"], 2);
-    assert_eq!(visitor.read_history(&id).await.len(), before);
-    wait_until("the webhook gets the rating", || async move { receiver.requests().pop() }).await;
-    let claimant =
-        json!({ "customerId": found["conversation"]["visitor"]["id"], "includeNotes": true });
-    let export = server.run_ctl(&["call", "ExportCustomer", &claimant.to_string()]);
-    assert!(export.contains("tomorrow") && !export.contains("rating"), "{export}");
 }

@@ -3,7 +3,6 @@
 use crate::server::email::outgoing::{
     DOCUMENT, ReadEmail, start_chat, start_server_with_document, wait_for_status,
 };
-use crate::server::features::staff_accounts::call;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{EmailTranscript, MarkRead, ReopenConversation};
 use frontdesk_tests::mail_server::MailServer;
@@ -44,9 +43,7 @@ async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
     assert!(!first.text.contains("Moment") && !first.text.contains("secret"), "{}", first.text);
     assert!(first.header("Reply-To").contains(&format!("<support+{}", id.replace('-', ""))));
     assert_eq!(first.header("Auto-Submitted") + &first.header("List-Unsubscribe"), "");
-    let secret = first.word_after(&format!("{}/portal/#", server.base_url()));
-    let (_, opened) = call(&server, "", "OpenConversationLink", json!({ "secret": secret })).await;
-    assert_eq!(opened["conversationId"], *id);
+    assert!(!first.text.contains("/portal/"), "the address may be mistyped");
 
     // A later mail proves that the first one was not repeated.
     let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;

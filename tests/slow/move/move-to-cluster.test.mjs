@@ -132,10 +132,13 @@ async function configureSite() {
 async function writeHistory() {
   const receiveForm = (email, question) =>
     call("CreateConversation", { kind: "FIRST_MESSAGE_KIND_FORM", customer: { name: "Ada", email }, text: question });
-  const { conversationId } = await receiveForm(
+  const { conversationId, visitor } = await receiveForm(
     ADA,
     "My teapot arrived broken, and the invoice names the wrong street.",
   );
+  // Only a verified address gets a link.
+  const addAddresses = [{ address: ADA, verified: true }];
+  await call("UpdateCustomer", { customerId: visitor.id, conversationId, addAddresses });
   for (let number = 1; number <= 8; number += 1)
     await call("CreateNote", {
       conversationId,
@@ -289,7 +292,7 @@ test("sign-ins, 2FA, API keys, files, references and links keep working", async 
 
   const [email] = await mail.readInbox(ADA);
   const { page } = await openPage(browser);
-  await page.goto(email.text.match(/http:[\w.:/]+\/portal\/(\?verify)?#\w+/)[0]);
+  await page.goto(email.text.match(/http:[\w.:/]+\/portal\/#\w+/)[0]);
   await page.getByText("Here is your label.").first().waitFor();
 });
 

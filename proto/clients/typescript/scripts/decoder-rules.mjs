@@ -21,7 +21,6 @@ export const REQUIRED_MEMBERS = {
   NamedPriority: ["name", "minutes"],
   OfferPush: ["offerId", "conversationId", "expiresAt"],
   OfferRemovedPush: ["offerId"],
-  ReplyThroughLinkResponse: ["secret"],
   OpenConversationLinkResponse: ["token", "conversationId", "siteKey"],
   PasswordLink: ["email"],
   PushedRow: ["conversation"],

@@ -44,7 +44,7 @@ export type {
   UnservedReason,
   Welcome,
 } from "./generated/schema.js";
-export { openConversationLink, replyThroughLink } from "./http/http-api.js";
+export { openConversationLink, rateThroughLink } from "./http/http-api.js";
 export { clearBrowserStorage, type KeyValueStorage, type StorageChoice } from "./storage.js";
 export { parseDurationMs, parseTimestampMs } from "./times.js";
 export { forgetVisitor, hasOpenChat } from "./visitor-storage.js";

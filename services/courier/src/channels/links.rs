@@ -5,7 +5,7 @@ use super::is_same_secret;
 use crate::CourierContext;
 use crate::conversations::{hashed_message_id, record_activity};
 use crate::follow::EventBatch;
-use frontdesk_core::addresses::ClaimedAddress;
+use frontdesk_core::addresses::{ClaimedAddress, EMAIL_CHANNEL};
 use frontdesk_core::conversation::email_facts::{COLLEAGUE, SUBJECT};
 use frontdesk_core::conversation::{
     Activity, Command, CommandOutcome, ConversationSummary, Disclosure, EventBody, SenderCheck,
@@ -69,6 +69,15 @@ pub(super) fn create_file_code(
     id: AttachmentId,
 ) -> String {
     CodeSigner(context, site, "file").create_code(id.as_uuid(), 30)
+}
+
+/// The path of a link to a file that is too large for its email. It follows the public URL.
+pub(crate) fn build_emailed_file_path(
+    context: &CourierContext,
+    site: &SiteId,
+    id: AttachmentId,
+) -> String {
+    format!("v1/hooks/{site}/{EMAIL_CHANNEL}?file={}", create_file_code(context, site, id))
 }
 
 /// Messengers append their own parameters to a link.

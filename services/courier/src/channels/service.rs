@@ -11,6 +11,7 @@ use frontdesk_core::conversation::{Event, EventBody, StaffOpening};
 use super::removed::fail_waiting_answers;
 use super::{ChannelTemplate, HookAnswer, HookRejection, HookRequest, TextLimit, links, settings};
 use crate::{CourierContext, CourierStartError};
+use frontdesk_core::addresses::EMAIL_CHANNEL;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_desk_core::channels::ChannelConfig;
 use frontdesk_desk_core::site::SiteConfig;
@@ -143,11 +144,17 @@ impl Channels for ChannelEngine {
         name: &str,
         request: HookRequest,
     ) -> Result<HookAnswer, ApiError> {
-        let channel = self.find_channel(site, name).await?;
         if let Some(code) = request.query.strip_prefix("file=").filter(|_| request.is_get) {
+            // A messenger's links end with its channel. Email needs no channel.
+            if name != EMAIL_CHANNEL {
+                self.find_channel(site, name).await?;
+            }
             let file = Some(links::open_file_link(&self.context, site, code)?);
             return Ok(HookAnswer { file, ..HookAnswer::default() });
-        } else if channel.values.is_empty() {
+        }
+
+        let channel = self.find_channel(site, name).await?;
+        if channel.values.is_empty() {
             return Err(ApiError::unavailable(UNREADABLE_SECRETS));
         } else if channel.adapter.parses_unsigned_body() && request.body.len() > MAX_UNSIGNED_BYTES
         {

@@ -346,15 +346,14 @@ async fn limited_agent_changes_no_identity_of_their_own_customer() {
 }
 
 #[tokio::test]
-async fn link_verifies_no_address_that_the_staff_has_put_in() {
+async fn address_that_the_staff_has_put_in_gets_no_link() {
     let api = start_api().await;
     let id = api.chats.start_conversation(VisitorId::from_uuid(uuid::Uuid::now_v7()), ADA);
-    assert_eq!(api.chats.role.summary(id).address_claimed_by_browser(), Some(ADA));
 
     api.call(for_customer_of(&api, id, correction_in(id))).await.unwrap();
 
     assert_eq!(recipient_of(&api, id), EVE);
-    assert_eq!(api.chats.role.summary(id).address_claimed_by_browser(), None);
+    assert_eq!(api.chats.role.summary(id).link_binding(), None);
 }
 
 #[tokio::test]

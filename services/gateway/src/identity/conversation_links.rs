@@ -10,17 +10,7 @@ use ring::digest::{SHA256, digest};
 pub(crate) fn current_link_basis(summary: &ConversationSummary) -> Option<SessionBasis> {
     let hash = digest(&SHA256, format!("{} {}", summary.id, summary.link_binding()?).as_bytes());
     let address_hash = *hash.as_ref().first_chunk()?;
-    let is_claimed = summary.verified_email().is_none();
-    Some(SessionBasis::ConversationLink { conversation: summary.id, address_hash, is_claimed })
-}
-
-/// A verification ends no token, but its withdrawal ends those that may write.
-fn is_link_current(basis: &SessionBasis, summary: &ConversationSummary) -> bool {
-    let mut current = current_link_basis(summary);
-    if let Some(SessionBasis::ConversationLink { is_claimed, .. }) = &mut current {
-        *is_claimed |= basis.is_link_of_claim();
-    }
-    current.as_ref() == Some(basis)
+    Some(SessionBasis::ConversationLink { conversation: summary.id, address_hash })
 }
 
 /// Tokens that rest on no link pass without a call.
@@ -30,7 +20,7 @@ pub(crate) async fn check_link_not_ended(
 ) -> Result<(), ApiError> {
     let SessionBasis::ConversationLink { conversation, .. } = basis else { return Ok(()) };
     match shared.deps.sessions.read_conversation_summary(*conversation, None).await {
-        Ok(summary) if is_link_current(basis, &summary) => Ok(()),
+        Ok(summary) if current_link_basis(&summary).as_ref() == Some(basis) => Ok(()),
         Err(error) if error.is_retryable() => Err(error),
         _ => Err(ApiError::Unauthenticated("the link is no longer valid".into())),
     }

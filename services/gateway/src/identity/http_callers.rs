@@ -2,7 +2,7 @@
 
 use super::auth;
 use super::page_origins::{CallingPage, check_page_origin, check_sign_in_origin};
-use super::session_basis::{ConversationScope, link_of_claim_error};
+use super::session_basis::ConversationScope;
 use super::state::IdentityState;
 use super::tokens::VerifiedToken;
 use crate::admission::peer_address::PeerAddress;
@@ -21,9 +21,6 @@ pub(crate) async fn authenticate_participant(
 ) -> Result<(Principal, ConversationScope), ApiError> {
     let mut token = authenticate_request(shared, peer, headers).await?;
     apply_key_scope(&mut token, scope)?;
-    if scope != ApiKeyScope::Read && token.basis.is_link_of_claim() {
-        return Err(link_of_claim_error());
-    }
     Ok((token.principal, token.basis.conversation_scope()))
 }
 

@@ -29,8 +29,6 @@ pub(crate) enum SessionBasis {
     ConversationLink {
         conversation: ConversationId,
         address_hash: [u8; 8],
-        /// The conversation may be a stranger's, so it takes no words or files through the link.
-        is_claimed: bool,
     },
 }
 
@@ -58,10 +56,6 @@ impl SessionBasis {
                 ConversationScope::Any
             }
         }
-    }
-
-    pub(crate) fn is_link_of_claim(&self) -> bool {
-        matches!(self, Self::ConversationLink { is_claimed: true, .. })
     }
 
     /// Whether the gateway may extend the token without seeing its credential again.
@@ -94,10 +88,6 @@ impl ConversationScope {
             Self::Any | Self::Only(_) => Ok(()),
         }
     }
-}
-
-pub(crate) fn link_of_claim_error() -> ApiError {
-    ApiError::Forbidden("the address is only claimed; write with ReplyThroughLink".into())
 }
 
 pub(crate) fn outside_link_error() -> ApiError {

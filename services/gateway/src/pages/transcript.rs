@@ -389,7 +389,6 @@ fn describe_desk_event(body: &EventBody, author: &str) -> String {
         EventBody::BlindCopiesSent(b) => format!("Bcc: {}", b.addresses.join(" ")),
         EventBody::PagesVisited(b) => format!("the visitor opened {}", b.urls.join(" ")),
         EventBody::TranscriptRequested(b) => format!("transcript requested for {}", b.email),
-        EventBody::VerificationRequested(b) => format!("verification requested for {}", b.email),
         EventBody::RatedPrivately(b) => format!("rated {} through the link in an email", b.score),
         EventBody::FollowingChanged(b) if b.following => {
             format!("{author} followed the conversation")

@@ -6,15 +6,16 @@
 //! or orders that way, and must not get her blocked. Only outsiders count as forgers here: the
 //! staff is limited by its roles, and audited. Four rules follow from this.
 //!
-//! 1. A conversation has one outside reader: a browser, an account or an address. A person in Cc
-//!    gets only the replies that name them. The conversation's `summary/disclosure.rs` decides the
-//!    few cases in which content may reach another address, such as one that the visitor has typed.
+//! 1. A conversation has one outside reader: a browser, an account or an address. Any other address,
+//!    such as one in Cc or one that was only typed, gets only the replies that are sent to it. It
+//!    gets no link that opens the conversation, no history and no look-up result, and only the
+//!    reader or the staff can ask for a transcript (`conversation/summary/disclosure.rs`).
 //! 2. A message is verified or not. It is verified if a JWT, a messenger's own sign-in, DMARC or an
 //!    answer to our signed id shows that it comes from the customer. Only such a message can
 //!    trigger an action, or get the customer blocked everywhere. `Verification` records the
 //!    evidence for people who look into a case later, while decisions read only the `SenderCheck`.
 //! 3. An email continues a conversation if it refers to it, and its sender is the reader or in Cc.
-//!    Without our signed id, the reader's email must also have been checked like the conversation's
+//!    Without our signed id, the email must also have been checked like the conversation's
 //!    address, so that Ada and a forger never meet. The courier's `email/incoming/threads.rs` has
 //!    the exact rules.
 //! 4. An agent who is limited to some queues sees the record and the cards of a conversation that
@@ -37,7 +38,7 @@
 //! | a sender's visitor id and budgets | the channel's check | `CustomerAddress::of_sender` |
 //! | a block covers an address | a verified first and last email | `find_doubtful_sender` |
 //! | a claim's follow-ups are exported | it is verified or named | `may_belong_to_address_owner` |
-//! | the portal asks no question | the conversation's verified address | `verified_email` |
+//! | a link opens the conversation | the conversation's verified address | `link_binding` |
 //! | actions; Mailchimp without asking | a verified message | `VerifiedCustomer::of_asker` |
 //! | a code joins two channels | a verified message | `use_customer_code` |
 //! | rules on `sender` | the verified sender of the first email | `sender_attributes` |
@@ -68,8 +69,6 @@ pub enum Verification {
     Staff,
     /// The site has signed it with `email_verified: true`.
     Jwt,
-    /// The browser that claimed it has opened a link from an email to it.
-    Link,
     /// DMARC at a trusted mail server, a reply to our email, or a messenger's own sign-in.
     Channel,
 }
@@ -155,11 +154,6 @@ impl ClaimedAddress {
         address_key(self.owner_id(site)) == address_key(visitor)
     }
 
-    /// One browser has shown both the claimant's token and a link that went to this address.
-    pub fn verify_by_link(self) -> VerifiedAddress {
-        VerifiedAddress { claim: self, verification: Verification::Link }
-    }
-
     /// A staff member or an API key has named the owner.
     pub fn verify_by_staff(self) -> VerifiedAddress {
         VerifiedAddress { claim: self, verification: Verification::Staff }
@@ -192,10 +186,9 @@ impl VerifiedAddress {
         match self.verification {
             Verification::Relay => SenderCheck::Relayed,
             Verification::Sender => SenderCheck::Unverified,
-            Verification::Staff
-            | Verification::Jwt
-            | Verification::Link
-            | Verification::Channel => SenderCheck::Verified,
+            Verification::Staff | Verification::Jwt | Verification::Channel => {
+                SenderCheck::Verified
+            }
         }
     }
 

@@ -38,7 +38,6 @@ impl AuditAction {
     pub const SET_EMAIL_COPIES: Self = Self::new("set_email_copies");
     /// Removed or replaced the address to which replies go.
     pub const CHANGE_RECIPIENT: Self = Self::new("change_recipient");
-    pub const SEND_VERIFICATION_EMAIL: Self = Self::new("send_verification_email");
     pub const JOIN: Self = Self::new("join");
     pub const DISMISS_GUEST: Self = Self::new("dismiss_guest");
     pub const ASSIGN: Self = Self::new("assign");
@@ -92,14 +91,13 @@ impl AuditAction {
     pub const RESET_WEBHOOK_SECRETS: Self = Self::new("reset_webhook_secrets");
 
     /// The ways by which a participant takes a conversation out of the desk.
-    const DISCLOSURES: [Self; 7] = [
+    const DISCLOSURES: [Self; 6] = [
         Self::DOWNLOAD_TRANSCRIPT,
         Self::DOWNLOAD_FILE,
         Self::EMAIL_TRANSCRIPT,
         Self::OPEN_LINK,
         Self::SET_EMAIL_COPIES,
         Self::CHANGE_RECIPIENT,
-        Self::SEND_VERIFICATION_EMAIL,
     ];
 
     /// The actions that change how a conversation shows, who hears of it, or what leaves the desk.

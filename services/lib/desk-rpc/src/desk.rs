@@ -217,7 +217,7 @@ role_calls! {
         async fn list_accounts_with_email(&email: str) -> Vec<AgentAccount> => any_desk_route();
 
         /// Returns the secret of a new link to the conversation. The portal's address is
-        /// `/portal/#SECRET`. `binding` is the conversation's `link_binding`.
+        /// `/portal/#SECRET`. `binding` is the conversation's `link_binding` or `rating_binding`.
         async fn create_conversation_link(
             &site: SiteId,
             conversation: ConversationId,

@@ -10,7 +10,7 @@ use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_desk_core::email::incoming::{EMAIL_BEGINNING_BYTES, MAX_INCOMING_EMAIL_BYTES};
 use frontdesk_desk_core::email::mailbox::MailboxConnection;
 use frontdesk_proto::v1;
@@ -56,17 +56,6 @@ pub struct KeptOutSources {
     pub without_files: RawEmail,
 }
 
-/// Words from the holder of a link to a conversation whose address is only claimed.
-#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[debug("LinkReply {{ claimed: {claimed}, .. }}")]
-pub struct LinkReply {
-    pub claimed: ConversationId,
-    /// The address that got the link. The claimant may have typed another one since.
-    pub from: EmailAddress,
-    pub client_msg_id: ClientMsgId,
-    pub text: String,
-}
-
 /// The final result of receiving an email. Its names appear in metrics and in the HTTP API.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
@@ -91,10 +80,6 @@ role_calls! {
     pub trait IncomingEmail {
         /// Gives an email to a site, whatever its recipients are. Repeating it is harmless.
         async fn receive_email(&site: SiteId, email: RawEmail) -> EmailReceipt
-            => courier_owner_route(site).with_deadline(RECEIVE_EMAIL_DEADLINE);
-
-        /// Returns the linked conversation that the reply starts. Repeating it is harmless.
-        async fn receive_link_reply(&site: SiteId, reply: LinkReply) -> ConversationId
             => courier_owner_route(site).with_deadline(RECEIVE_EMAIL_DEADLINE);
 
         /// Receives a filtered email without filters and limits. Repeating it is harmless.

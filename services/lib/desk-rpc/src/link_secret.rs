@@ -2,8 +2,9 @@
 //! email that comes back.
 //!
 //! The secret of a conversation's link ends with a check value of the conversation's
-//! `link_binding`. A link to a mistyped address therefore ends with the correction. The
-//! database holds the hash of the whole secret, so nobody can replace the check value.
+//! `link_binding` or `rating_binding`. A link to a mistyped address therefore ends with the correction,
+//! and a link for a rating opens nothing. The database holds the hash of the whole secret, so nobody
+//! can replace the check value.
 
 use crate::api_keys::encode_hex;
 use ring::digest::{SHA256, digest};

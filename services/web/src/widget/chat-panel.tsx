@@ -74,21 +74,6 @@ export function ChatPanel({ store }: { store: PanelStore }) {
     >
       <PanelHeader store={store} showDialog={setDialog} />
       {chat && <TicketStatus store={store} chat={chat} />}
-      {portal?.hasTriedVerifying && (
-        <p class="shared-link-note" role="status">
-          <strong>{portal.isAddressClaimed ? texts.wrongBrowser : texts.addressVerified}</strong>
-        </p>
-      )}
-      {portal?.isAddressClaimed && (
-        <p class="shared-link-note">
-          {texts.replyIsPrivate}{" "}
-          {portal.confirmAddress && (
-            <button type="button" class="link-button" onClick={portal.confirmAddress}>
-              {texts.confirmOwnChat}
-            </button>
-          )}
-        </p>
-      )}
       {(overloaded || store.connectionWarning.visible) && (
         <p class="connection-warning" role="status">
           <span class="spinner" />
@@ -148,7 +133,7 @@ function ChatView({ store, chat }: ChatViewProps) {
     <>
       <ConversationView store={store} chat={chat} />
       {contactReason && <ContactForm store={store} chat={chat} reason={contactReason} />}
-      {chat.state.phase === "resolved" && !store.repliesPrivately ? (
+      {chat.state.phase === "resolved" ? (
         <ChatEndedView store={store} chat={chat} />
       ) : (
         <VisitorComposer store={store} chat={chat} />

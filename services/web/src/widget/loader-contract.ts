@@ -56,13 +56,6 @@ export interface PortalLink {
   secret: string;
   conversationId: string;
   siteTitle: string;
-  /** Somebody has only typed the address on the website, and reads this conversation too. */
-  isAddressClaimed: boolean;
-  /** Starts a conversation that the claimant cannot read, and shows it. */
-  replyPrivately(text: string): Promise<void>;
-  /** Verifies the address if this browser has started the chat. */
-  confirmAddress: (() => void) | undefined;
-  hasTriedVerifying: boolean;
   /** The rating that the customer has clicked in an email. It serves one survey. */
   clickedRating?: string | null;
 }

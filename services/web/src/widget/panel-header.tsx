@@ -122,14 +122,12 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
           <button type="button" onClick={() => choose(saveTranscript)}>
             {texts.downloadTranscript}
           </button>
-          {store.desk.state.welcome?.sendsEmail &&
-            mayEmailTranscript &&
-            !store.repliesPrivately && (
-              <button type="button" onClick={() => choose(() => showDialog("email-transcript"))}>
-                {texts.emailTranscript}
-              </button>
-            )}
-          {chat.state.phase !== "resolved" && !store.repliesPrivately && (
+          {store.desk.state.welcome?.sendsEmail && mayEmailTranscript && (
+            <button type="button" onClick={() => choose(() => showDialog("email-transcript"))}>
+              {texts.emailTranscript}
+            </button>
+          )}
+          {chat.state.phase !== "resolved" && (
             <button
               type="button"
               class="end-chat"

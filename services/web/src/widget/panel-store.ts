@@ -57,7 +57,6 @@ export class PanelStore extends ObservableStore {
   hadChat = false;
   /** The server's answer to the last start, if it has sent the visitor back to the form. */
   startRejection: Rejected | undefined;
-  privateReply: "sending" | "failed" | undefined;
   draft = "";
   isMuted: boolean;
   /** Counts the changes of the person. Forms forget their content when it changes. */
@@ -72,8 +71,7 @@ export class PanelStore extends ObservableStore {
     this.#storage = new SiteStorage(siteKey);
     this.isMuted = this.#storage.read("muted") !== "";
     this.desk = new Frontdesk(host.baseUrl, {
-      // The token of a claim cannot write, so it must not come back after a verification.
-      siteKey: this.repliesPrivately ? `${siteKey}-claimed` : siteKey,
+      siteKey,
       identity: host.customerJwtSource,
       conversationLink: portal?.secret,
       storage: portal ? "session" : "local",
@@ -275,23 +273,6 @@ export class PanelStore extends ObservableStore {
     }
   }
 
-  /** A stranger may read the shown conversation, so the customer's words start another one. */
-  get repliesPrivately(): boolean {
-    return this.host.portal?.isAddressClaimed === true;
-  }
-
-  async sendPrivateReply(text: string): Promise<void> {
-    this.privateReply = "sending";
-    this.setDraft(text);
-    try {
-      await this.host.portal?.replyPrivately(text.trim());
-      this.setDraft("");
-    } catch {
-      this.privateReply = "failed";
-      this.notifyChange();
-    }
-  }
-
   sendDraft(): void {
     this.chat?.send({ text: this.draft.trim(), attachments: this.uploads.uploadedAttachments });
     this.uploads.removeAllUploads();
@@ -315,7 +296,7 @@ export class PanelStore extends ObservableStore {
   markSeenEventsRead(): void {
     const { chat } = this;
     const lastSeq = chat?.state.events.at(-1)?.seq ?? 0;
-    if (!chat || this.repliesPrivately || lastSeq <= chat.state.readSeq) return;
+    if (!chat || lastSeq <= chat.state.readSeq) return;
     const lastEvent = `${chat.id} ${lastSeq}`;
     const isShown = this.host.isOpen && this.shownChat && !this.shownArticle;
     if (isShown && document.visibilityState === "visible") this.#storage.write("seen", lastEvent);

@@ -17,11 +17,11 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
   const [dropping, setDropping] = useState(false);
   const [voice, setVoice] = useState<"recording" | RecordingEnd>();
   const field = useRef<HTMLTextAreaElement>(null);
-  const { uploads, texts, draft, repliesPrivately, privateReply } = store;
+  const { uploads, texts, draft } = store;
   const error = excessText(store, countExcessCharacters(draft, store.desk.state.maxTextBytes));
-  const sharesTyping = store.host.siteDocument.show_typing_text === true && !repliesPrivately;
+  const sharesTyping = store.host.siteDocument.show_typing_text === true;
   const hasContent = draft.trim() !== "" || uploads.uploadedAttachments.length > 0;
-  const canSend = hasContent && !uploads.isUploading && !error && privateReply !== "sending";
+  const canSend = hasContent && !uploads.isUploading && !error;
 
   const isRecording = voice === "recording" && store.host.isOpen;
   useLayoutEffect(() => {
@@ -33,14 +33,12 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
 
   const send = (event: Event) => {
     event.preventDefault();
-    if (!canSend) return;
-    if (repliesPrivately) void store.sendPrivateReply(draft);
-    else store.sendDraft();
+    if (canSend) store.sendDraft();
   };
   const handleInput = (text: string) => {
     setVoice(undefined);
     store.setDraft(text);
-    if (!repliesPrivately) chat.setTyping(text.trim() !== "", sharesTyping ? text : "");
+    chat.setTyping(text.trim() !== "", sharesTyping ? text : "");
   };
   const insertAtCaret = (text: string) => {
     const input = field.current;
@@ -49,9 +47,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
     input.setRangeText(text, input.selectionStart, input.selectionEnd, "end");
     handleInput(input.value);
   };
-  const addFiles = (files: FileList | undefined | null) => {
-    if (!repliesPrivately) uploads.addFiles(files ?? []);
-  };
+  const addFiles = (files: FileList | undefined | null) => uploads.addFiles(files ?? []);
 
   return (
     <form
@@ -61,7 +57,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
       onSubmit={send}
       onDragOver={(event) => {
         event.preventDefault();
-        setDropping(!repliesPrivately);
+        setDropping(true);
       }}
       onDragLeave={() => setDropping(false)}
       onDrop={(event) => {
@@ -73,7 +69,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
       <UploadListView uploads={uploads} texts={createUploadTexts(store)} />
       {isRecording && <VoiceRecorder store={store} onEnd={setVoice} />}
       <div class="row">
-        {!repliesPrivately && <FilePicker label={texts.attachFile} addFiles={addFiles} />}
+        <FilePicker label={texts.attachFile} addFiles={addFiles} />
         <EmojiPicker label={texts.addEmoji} insert={insertAtCaret} />
         <textarea
           ref={field}
@@ -90,7 +86,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
           onKeyDown={(event) => event.key === "Enter" && !event.shiftKey && send(event)}
           onPaste={(event) => addFiles(event.clipboardData?.files)}
         />
-        {!hasContent && !repliesPrivately && canRecord(store) && (
+        {!hasContent && canRecord(store) && (
           <IconButton
             Icon={MicIcon}
             label={texts.recordVoice}
@@ -101,7 +97,6 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
         <SendButton label={texts.send} disabled={!canSend} />
       </div>
       <FieldError text={voice === "rejected" ? texts.microphoneRejected : error} />
-      <FieldError text={privateReply === "failed" ? texts.requestFailed : ""} />
       {sharesTyping && (
         <p id="typing-notice" class="typing-notice">
           {texts.typingIsVisible}

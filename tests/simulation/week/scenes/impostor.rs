@@ -71,7 +71,7 @@ impl Week {
         }
         self.wait_for_unread_chats(&attempts).await;
         self.reply_to_unexpected_email(victim).await;
-        self.write_through_unexpected_link(victim).await;
+        self.check_unexpected_links(victim, &attempts).await;
 
         for attempt in &attempts {
             self.join_records_if_buggy(attempt).await;
@@ -241,23 +241,26 @@ impl Week {
         self.open_last_question().await.map(drop)
     }
 
-    /// The owner tries the conversation itself first, whatever the portal would offer.
-    async fn write_through_unexpected_link(&mut self, victim: CustomerNumber) -> Option<()> {
-        let email = self.choose_unexpected_email(victim, |got| got.text.clone())?;
-        let secret = email.split_once("/portal/#")?.1.split_whitespace().next()?;
-        let link = json!({ "secret": secret });
-        let opened = self.api.try_call("", "POST /v1/conversationLinks:open", link).await.ok()?;
-        (opened["isAddressClaimed"] == true).then_some(())?;
-
-        let text = self.ledger.add_question(victim, "Who has asked about my order 78?", false);
-        self.ledger.tell(victim, &format!("writes {text:?} through the impostor's link"));
-        let id = &opened["conversationId"];
-        let message = json!({ "conversationId": id, "clientMsgId": "link", "text": text });
-        if self.api.send_frame(text_of(&opened["token"]["token"]), "send", message).await.is_err() {
-            let reply = json!({ "secret": secret, "clientMsgId": "link", "text": text });
-            self.api.call("", "POST /v1/conversationLinks:reply", reply).await;
+    /// The owner of a typed address is a stranger to the chat, so no link of hers may open it.
+    async fn check_unexpected_links(&self, victim: CustomerNumber, attempts: &[Attempt]) {
+        let address = &self.ledger.customers[victim].address;
+        let mut links = Vec::new();
+        for got in self.outside.lock().arrivals_at(address) {
+            let urls = got.text.split_whitespace().filter(|word| word.contains("/portal/"));
+            links.extend(urls.map(|url| json!({ "secret": url.rsplit('#').next() })));
         }
-        self.open_last_question().await.map(drop)
+
+        for link in links {
+            let opened = self.api.try_call("", "POST /v1/conversationLinks:open", link).await;
+            let opened = opened.unwrap_or_default();
+            for attempt in attempts.iter().filter(|attempt| attempt.token.is_some()) {
+                let chat = self.find_attempt(attempt).map(Thread::id);
+                if chat.is_some_and(|id| opened["conversationId"] == id) {
+                    let failure = "P14: a typed address can read the chat";
+                    self.ledger.fail_customer(victim, failure, &attempt.mark);
+                }
+            }
+        }
     }
 
     fn choose_unexpected_email(

@@ -187,27 +187,22 @@ export async function requestVisitorToken(
 
 /**
  * Looks up the link in an email by its part after `#`. Rejects with `HttpError`: the status is 404
- * if the link is unknown or has expired, and 403 on a page that Frontdesk does not serve. The token
- * of the visitor who has claimed the address proves it.
+ * if the link is unknown or has expired, and 403 on a page that Frontdesk does not serve.
  */
 export function openConversationLink(
   baseUrl: string | URL,
   secret: string,
-  visitorToken?: string,
 ): Promise<OpenConversationLinkResponse> {
-  return callMethod({ baseUrl }, methods.OpenConversationLink, {
-    secret,
-    ...(visitorToken && { visitorToken }),
-  });
+  return callMethod({ baseUrl }, methods.OpenConversationLink, { secret });
 }
 
 /**
- * Replies through a link whose address is only claimed. Resolves with the secret of a link to the
- * new conversation, which the claimant cannot read. `clientMsgId` must be random.
+ * Answers the survey of a link that opens no conversation. Rejects like `openConversationLink`.
  */
-export async function replyThroughLink(
+export async function rateThroughLink(
   baseUrl: string | URL,
-  reply: { secret: string; clientMsgId: string; text: string },
-): Promise<string> {
-  return (await callMethod({ baseUrl }, methods.ReplyThroughLink, reply)).secret;
+  secret: string,
+  score: number,
+): Promise<void> {
+  await callMethod({ baseUrl }, methods.RateThroughLink, { secret, score });
 }

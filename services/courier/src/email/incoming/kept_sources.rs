@@ -25,7 +25,7 @@ impl ParsedEmail {
         let is_allowed = self.files.iter().all(|file| site.privacy.accepts_file_name(&file.name))
             && (site.privacy.file_extensions.is_empty() || self.omissions.is_empty())
             && (site.privacy.keep_card_numbers || !self.has_card_number);
-        (is_allowed && !self.is_through_link).then(|| self.original.clone())
+        is_allowed.then(|| self.original.clone())
     }
 
     /// The caller has masked card numbers in `subject` and `text`.

@@ -31,11 +31,7 @@ impl EmailReceiver {
         let claimed = &found.summary;
         // The claimant knows the reference and can forge `From`, but must not meet the owner.
         let is_from_owner = found.is_signed || sender.check == SenderCheck::Verified;
-        let writer = match email.is_through_link {
-            // Its writer gets the link, so a forwarded link must lead to no earlier reply.
-            true => email.email_id().as_str().to_owned(),
-            false => email.sender_key() + if is_from_owner { "" } else { " unsigned" },
-        };
+        let writer = email.sender_key() + if is_from_owner { "" } else { " unsigned" };
 
         let mut previous = claimed.id;
         loop {

@@ -28,7 +28,6 @@ mod imap_account;
 mod imap_connection;
 mod kept_out;
 mod kept_sources;
-mod link_replies;
 #[cfg(test)]
 pub(crate) mod link_tests;
 mod linked_conversations;
@@ -59,12 +58,12 @@ use crate::files::FileNeed;
 use crate::follow::CourierJob;
 use crate::{CourierContext, CourierSettings, CourierStartError};
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::email::mailbox::MailboxConnection;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::channels::ChannelProblem;
-use frontdesk_desk_rpc::incoming_email::{EmailReceipt, IncomingEmail, LinkReply, RawEmail};
+use frontdesk_desk_rpc::incoming_email::{EmailReceipt, IncomingEmail, RawEmail};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{ConnectMailboxRequest, KeptOutEmail, MailboxStatus};
@@ -138,14 +137,6 @@ impl IncomingEmail for IncomingEmailService {
         email: RawEmail,
     ) -> Result<EmailReceipt, ApiError> {
         Ok(self.receiver.receive_raw_email(Some(site), None, email, FileNeed::Required).await?)
-    }
-
-    async fn receive_link_reply(
-        &self,
-        site: &SiteId,
-        reply: LinkReply,
-    ) -> Result<ConversationId, ApiError> {
-        self.receiver.receive_reply_through_link(site, reply).await
     }
 
     async fn restore_email(

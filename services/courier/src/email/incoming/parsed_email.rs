@@ -96,8 +96,6 @@ pub(super) struct ParsedEmail {
     pub(super) omissions: BTreeSet<EmailOmission>,
     /// Its id among the filtered emails, if an agent restores it.
     pub(super) restored_id: Option<ClientMsgId>,
-    /// It was written in the portal, and has no source.
-    pub(super) is_through_link: bool,
     /// The reason in a permanent bounce.
     pub(super) delivery_failure: Option<String>,
 }

@@ -29,8 +29,6 @@ impl PersonalEmail<'_> {
         let may_be_form = check == SenderCheck::Relayed
             || check == SenderCheck::Claimed && self.email.author == EmailAuthor::Person;
         let share = match thread {
-            // A forged `From` must not use up the replies through links.
-            _ if self.email.is_through_link => "link".to_owned(),
             _ if !may_be_form => String::new(),
             Some(thread) => thread.to_string(),
             None => hash_fields(&[self.email.whole_text.as_bytes()]),

@@ -4,7 +4,7 @@
 use super::addressed_mailbox::find_addressed_mailbox;
 use super::email_key::{EmailRecipient, EmailReference};
 use super::forwarded_html::load_forwarded_html;
-use super::layout::{EmailLink, ShownMessage};
+use super::layout::{EmailLink, LinkedFile, ShownMessage};
 use super::mailer::{EmailDraft, EmailFailure, Mailer, sender_address};
 use super::mime::{OutgoingAuthor, reply_subject};
 use super::plan::{PlannedContent, PlannedEmail, is_reply_to_email};
@@ -12,14 +12,14 @@ use super::quotation::EmailQuotation;
 use super::survey::{SurveyScale, asked_scale};
 use super::texts::{EmailTexts, fill_in_site, texts_for_language};
 use crate::actions::links::build_action_link;
+use crate::channels::links::build_emailed_file_path;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, EmailProblem};
 use crate::event_pages::read_events_before;
 use crate::files::read_file;
 use frontdesk_core::conversation::email_facts::{COLLEAGUE, SENT_BY, SUBJECT};
 use frontdesk_core::conversation::{
-    ActionLinkTexts, Attachment, ConversationSummary, Disclosure, Event, EventBody,
-    SUBJECT_ATTRIBUTE,
+    ActionLinkTexts, ConversationSummary, Disclosure, Event, EventBody, SUBJECT_ATTRIBUTE,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
@@ -79,7 +79,7 @@ impl ConversationEmails<'_> {
         let admitted =
             self.mailer.admit_email(self.site, to, email.class, id, conversation).await?;
         if is_for_visitor {
-            self.add_ways_to_answer(&mut draft, email.kind).await?;
+            self.add_ways_to_answer(&mut draft).await?;
             self.add_action_link(&mut draft, email)?;
         }
         self.mailer.send_email(self.site, admitted, draft).await
@@ -109,7 +109,6 @@ impl ConversationEmails<'_> {
             PlannedContent::Messages(events) => self.draft_answers(email, events).await?,
             PlannedContent::Transcript(_) => self.draft_transcript(email.seq).await?,
             PlannedContent::Template(name) => self.draft_template(name)?,
-            PlannedContent::Verification => self.draft_verification(),
         };
         if self.summary.is_side_conversation() {
             let shown =
@@ -214,7 +213,7 @@ impl ConversationEmails<'_> {
         if events.iter().any(|event| event.by.agent_id().is_some()) {
             draft.answer.cc = email.recipients().map(|all| all.copies.clone()).unwrap_or_default();
         }
-        draft.answer.files = self.read_small_files(events).await?;
+        self.add_files(&mut draft, events).await?;
         Ok(draft)
     }
 
@@ -229,25 +228,30 @@ impl ConversationEmails<'_> {
         Ok(Some(if own.is_empty() { escape_markdown(&writer.name) } else { own }))
     }
 
-    /// The link in the email leads to the files that do not fit.
-    async fn read_small_files(
-        &self,
-        events: &[Event],
-    ) -> Result<Vec<(Attachment, Vec<u8>)>, ApiError> {
-        let mut files = Vec::new();
+    /// Attaches the files that fit. Each other one gets a link that opens only this file.
+    async fn add_files(&self, draft: &mut EmailDraft, events: &[Event]) -> Result<(), ApiError> {
+        let context = &self.mailer.context;
         let mut room = MAX_ATTACHED_BYTES;
         for event in events {
             let EventBody::Message { attachments, .. } = &event.body else { continue };
             for file in attachments {
-                let Some(rest) = room.checked_sub(file.size) else { continue };
-                match read_file(&self.mailer.context, &self.site.id, file.id).await {
+                let Some(rest) = room.checked_sub(file.size) else {
+                    let path = build_emailed_file_path(context, &self.site.id, file.id);
+                    let url = self.mailer.public_link(&path)?;
+                    draft
+                        .content
+                        .linked_files
+                        .push(LinkedFile { name: file.name.to_string(), url });
+                    continue;
+                };
+                match read_file(context, &self.site.id, file.id).await {
                     Err(ApiError::NotFound(_)) => continue,
-                    bytes => files.push((file.clone(), Vec::from(bytes?))),
+                    bytes => draft.answer.files.push((file.clone(), Vec::from(bytes?))),
                 }
                 room = rest;
             }
         }
-        Ok(files)
+        Ok(())
     }
 
     fn reply_address(&self, draft: &EmailDraft) -> Option<EmailAddress> {
@@ -299,37 +303,37 @@ impl ConversationEmails<'_> {
         Ok(draft)
     }
 
-    /// Has no words of the visitor, who may have typed a stranger's address.
-    fn draft_verification(&self) -> EmailDraft {
-        let texts = self.texts();
-        let subject = fill_in_site(texts.verification_subject, &self.site.title);
-        let mut draft = EmailDraft::automatic(texts, subject);
-        draft.content.introduction = texts.verification_text.into();
-        draft
-    }
+    async fn add_ways_to_answer(&self, draft: &mut EmailDraft) -> Result<(), ApiError> {
+        draft.content.button = self.create_portal_link(draft.content.survey).await?;
 
-    async fn add_ways_to_answer(
-        &self,
-        draft: &mut EmailDraft,
-        kind: EmailKind,
-    ) -> Result<(), ApiError> {
-        let context = &self.mailer.context;
-        let id = self.summary.id;
         let to = self.summary.email_address.as_deref().unwrap_or_default();
-        let binding = self.summary.link_binding().unwrap_or_default();
-        let call =
-            context.desk.create_conversation_link(&self.site.id, id, &binding, context.clock.now());
-        let secret = call.await?;
-        let (label, query) = match kind {
-            EmailKind::Verification => (self.texts().verify_address, "?verify"),
-            _ => (self.texts().open_conversation, ""),
-        };
-        let url = self.mailer.public_link(&format!("portal/{query}#{secret}"))?;
-        draft.content.button = Some(EmailLink { label, url });
-        let tag = self.mailer.email_key().await?.plus_tag(id, to);
+        let tag = self.mailer.email_key().await?.plus_tag(self.summary.id, to);
         // Without the tag, the Message-ID still finds the conversation.
         draft.reply_to = self.reply_address(draft).map(|a| a.with_plus_tag(&tag).unwrap_or(a));
         Ok(())
+    }
+
+    /// An address that is only claimed may be mistyped, so its link can only answer the survey.
+    async fn create_portal_link(
+        &self,
+        survey: Option<SurveyScale>,
+    ) -> Result<Option<EmailLink>, ApiError> {
+        let texts = self.texts();
+        let to_conversation =
+            self.summary.link_binding().map(|binding| (binding, texts.open_conversation, ""));
+        let to_survey = survey.and_then(|scale| {
+            let binding = self.summary.rating_binding(scale.question_kind())?;
+            Some((binding, texts.survey_heading, scale.portal_query()))
+        });
+        let Some((binding, label, query)) = to_conversation.or(to_survey) else { return Ok(None) };
+
+        let context = &self.mailer.context;
+        let id = self.summary.id;
+        let call =
+            context.desk.create_conversation_link(&self.site.id, id, &binding, context.clock.now());
+        let secret = call.await?;
+        let url = self.mailer.public_link(&format!("portal/{query}#{secret}"))?;
+        Ok(Some(EmailLink { label, url }))
     }
 
     /// Replaces the button in the email that asks for a confirmation.

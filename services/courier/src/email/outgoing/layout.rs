@@ -25,6 +25,8 @@ pub(super) struct EmailContent {
     /// May be empty.
     pub(super) introduction: String,
     pub(super) messages: Vec<ShownMessage>,
+    /// The files of `messages` that are too large to attach.
+    pub(super) linked_files: Vec<LinkedFile>,
     pub(super) button: Option<EmailLink>,
     /// Its ratings lead to the page of `button`.
     pub(super) survey: Option<SurveyScale>,
@@ -45,6 +47,11 @@ pub(super) struct ShownMessage {
     pub(super) text: String,
     pub(super) file_names: Vec<String>,
     pub(super) is_by_recipient: bool,
+}
+
+pub(super) struct LinkedFile {
+    pub(super) name: String,
+    pub(super) url: String,
 }
 
 pub(super) struct EmailLink {
@@ -75,6 +82,7 @@ impl EmailContent {
             heading,
             introduction,
             messages,
+            linked_files: Vec::new(),
             button,
             survey: None,
             reply_hint,
@@ -104,6 +112,9 @@ impl EmailLayout<'_> {
             blocks.push(lines.join("\n"));
         }
 
+        blocks.extend(
+            content.linked_files.iter().map(|file| format!("{}:\n{}", file.name, file.url)),
+        );
         blocks.extend(content.signature.as_deref().map(markdown_to_text));
         blocks.extend(content.quotation.as_ref().map(EmailQuotation::to_plain_text));
         blocks.extend(content.button.iter().map(|link| format!("{}:\n{}", link.label, link.url)));
@@ -173,6 +184,7 @@ impl EmailLayout<'_> {
                         }
                         @for name in &message.file_names { p { (texts.file) ": " b { (name) } } }
                     }
+                    (self.linked_files_to_html())
                     (self.survey_to_html())
                     div dir="auto" { (PreEscaped(markdown_to_html(signature))) }
                     p style={ (SMALL_STYLE) ";padding-top:12px;border-top:1px solid #e0e1e6" } {
@@ -183,6 +195,14 @@ impl EmailLayout<'_> {
                     }
                     @if let Some(quotation) = &content.quotation { (quotation.to_html()) }
                 }
+            }
+        }
+    }
+
+    fn linked_files_to_html(&self) -> Markup {
+        html! {
+            @for file in &self.content.linked_files {
+                p { a href=(file.url) target="_blank" { (file.name) } }
             }
         }
     }
@@ -214,6 +234,7 @@ impl EmailLayout<'_> {
                     p style="margin:0 0 16px" { (lines_to_html(&content.introduction)) }
                 }
                 @for message in &content.messages { (message_to_html(message, texts)) }
+                (self.linked_files_to_html())
                 (self.survey_to_html())
                 @if let Some(link) = &content.button {
                     p style="margin:24px 0 0" {

@@ -14,7 +14,6 @@ use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::email::copies::was_removed_from_copy;
 use frontdesk_desk_core::email::transcript::{may_email_transcript, transcript_recipient};
-use frontdesk_desk_core::email::verification::verification_recipient;
 use frontdesk_desk_core::email::{EmailClass, EmailLimitScope, EmailSettings};
 use frontdesk_runtime::Backoff;
 use std::sync::Arc;
@@ -34,7 +33,6 @@ pub(super) enum PlannedContent {
     Transcript(Option<Arc<str>>),
     /// The name of a template.
     Template(Arc<str>),
-    Verification,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -87,9 +85,7 @@ impl PlannedEmail {
     pub(super) fn messages(&self) -> &[Event] {
         match &self.content {
             PlannedContent::Messages(messages) => messages,
-            PlannedContent::Transcript(_)
-            | PlannedContent::Template(_)
-            | PlannedContent::Verification => &[],
+            PlannedContent::Transcript(_) | PlannedContent::Template(_) => &[],
         }
     }
 
@@ -254,12 +250,6 @@ fn plan_emails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<Pla
         email(EmailKind::Transcript, class, PlannedContent::Transcript(to))
     };
 
-    if let Some(to) = verification_recipient(event) {
-        let class = class_unless_by_agent(EmailClass::Requested);
-        let planned = email(EmailKind::Verification, class, PlannedContent::Verification);
-        let is_cancelled = !summary.may_disclose(Disclosure::Email { to });
-        return vec![PlannedEmail { is_cancelled, ..planned }];
-    }
     match &event.body {
         EventBody::RuleFired(fired) => {
             let class = class_unless_by_agent(EmailClass::Unrequested);
@@ -268,7 +258,7 @@ fn plan_emails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<Pla
             let to = summary.email_address.as_deref().unwrap_or_default();
             let has_transcript = fired.sends_transcript()
                 && may_email_transcript(summary, to)
-                && (to.is_empty() || summary.may_disclose(Disclosure::Email { to }));
+                && (to.is_empty() || summary.may_disclose(Disclosure::History { to }));
             template.into_iter().chain(has_transcript.then(|| transcript(None))).collect()
         }
         _ => Vec::from_iter(transcript_recipient(event).map(|to| PlannedEmail {

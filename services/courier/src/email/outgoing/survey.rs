@@ -37,6 +37,21 @@ impl SurveyScale {
         Self::of_question(rules.find_question(asked)?.kind)
     }
 
+    pub(super) fn question_kind(self) -> QuestionKind {
+        match self {
+            Self::Stars => QuestionKind::Stars,
+            Self::Score => QuestionKind::Score,
+        }
+    }
+
+    /// Makes the portal show only this survey, for a link that opens no conversation.
+    pub(super) fn portal_query(self) -> &'static str {
+        match self {
+            Self::Stars => "?survey=stars",
+            Self::Score => "?survey=score",
+        }
+    }
+
     pub(super) fn ratings(self) -> RangeInclusive<u8> {
         match self {
             Self::Stars => 1..=5,
@@ -50,10 +65,11 @@ impl SurveyScale {
     }
 
     pub(super) fn links_to_html(self, portal_url: &str) -> Markup {
+        let separator = if portal_url.contains('?') { '&' } else { '?' };
         html! {
             p style="margin:8px 0 0" {
                 @for rating in self.ratings() {
-                    @let url = portal_url.replacen('#', &format!("?rating={rating}#"), 1);
+                    @let url = portal_url.replacen('#', &format!("{separator}rating={rating}#"), 1);
                     a href=(url) target="_blank" style=(RATING_STYLE) {
                         (rating) @if self == Self::Stars { " ★" }
                     }

@@ -16,7 +16,6 @@ mod guest_conversations;
 pub(crate) mod guests;
 pub(crate) mod message_files;
 mod pending_message;
-mod private_answers;
 mod queue_guard;
 mod request_names;
 mod request_scopes;

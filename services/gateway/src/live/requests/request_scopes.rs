@@ -2,9 +2,7 @@
 //! the conversation of a link.
 
 use super::request_conversation_id;
-use crate::identity::session_basis::{
-    ConversationScope, SessionBasis, link_of_claim_error, outside_link_error,
-};
+use crate::identity::session_basis::{ConversationScope, SessionBasis, outside_link_error};
 use crate::live::watchers::inbox_watches::asks_for_lists;
 use frontdesk_core::conversation::COLLABORATOR_REJECTION;
 use frontdesk_core::principal::UserRole;
@@ -15,9 +13,6 @@ use frontdesk_rpc::ApiError;
 /// A new kind of request needs the scope `send` until it is listed here.
 pub(crate) fn check_request_scope(basis: &SessionBasis, request: &Request) -> Result<(), ApiError> {
     check_link_allows(basis.conversation_scope(), request)?;
-    if basis.is_link_of_claim() && !is_harmless_in_claim(request) {
-        return Err(link_of_claim_error());
-    }
 
     basis.check_scope(match request {
         Request::WatchInbox(r) if asks_for_lists(r) => ApiKeyScope::ConversationsRead,
@@ -61,21 +56,6 @@ fn check_link_allows(scope: ConversationScope, request: &Request) -> Result<(), 
             let id = request_conversation_id(request).and_then(|id| id.parse().ok());
             scope.check_conversation(id.ok_or_else(outside_link_error)?)
         }
-    }
-}
-
-/// A new kind of request is rejected until it is listed here. The handlers check the kind of an
-/// answered question.
-fn is_harmless_in_claim(request: &Request) -> bool {
-    match request {
-        Request::Rate(rating) => rating.comment.is_empty(),
-        Request::Send(send) => send.answer.as_ref().is_some_and(|answer| answer.comment.is_empty()),
-        Request::RefreshToken(_)
-        | Request::Pong(_)
-        | Request::Subscribe(_)
-        | Request::Unsubscribe(_)
-        | Request::GetHistory(_) => true,
-        _ => false,
     }
 }
 

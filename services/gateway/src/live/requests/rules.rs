@@ -2,22 +2,19 @@
 
 use super::agent_lookup;
 use super::common::parse_reply_id;
-use super::execution::{PendingAnswer, RequestExecution, RequestResult};
-use super::private_answers::try_private_answer;
+use super::execution::{RequestExecution, RequestResult};
 use super::request_scopes::address_change_by_link_error;
 use super::submission::submit_for_sent;
-use crate::identity::session_basis::{ConversationScope, link_of_claim_error};
+use crate::identity::session_basis::ConversationScope;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::client::ConnectedClient;
 use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::frames::codec::history_event_to_push;
-use frontdesk_core::conversation::{
-    CONFIRMATION_QUESTION, Command, CommandOutcome, ConversationSummary,
-};
+use frontdesk_core::conversation::{CONFIRMATION_QUESTION, Command, ConversationSummary};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::messages::escape_markdown;
-use frontdesk_core::rules::{AnswerInput, PERSON_CHOICE, QuestionKind, Rule};
-use frontdesk_proto::convert::{answer_input_from_proto, timestamp_to_proto};
+use frontdesk_core::rules::{AnswerInput, PERSON_CHOICE, Rule};
+use frontdesk_proto::convert::answer_input_from_proto;
 use frontdesk_proto::v1::{self, event::Body, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::EventPageQuery;
@@ -57,58 +54,31 @@ pub(super) fn send_answer(
         if !answer.comment.is_empty() {
             check_visitor_not_blocked(&client.shared, client.principal(), id).await?;
         }
-        if !may_change_address
-            && let Some(scale) = check_answer_through_link(&client, id, &answer).await?
-            && let Ok(number) = answer.value.parse::<u8>()
-            && let Some(outcome) = try_private_answer(&client, id, scale, number).await?
-        {
-            return acknowledge_private_answer(id, &client_msg_id, &outcome);
+        if !may_change_address {
+            check_answer_through_link(&client, id, &answer).await?;
         }
         Ok(submit_for_sent(&client, id, client_msg_id, command))
     }))
 }
 
-fn acknowledge_private_answer(
-    id: ConversationId,
-    client_msg_id: &ClientMsgId,
-    outcome: &CommandOutcome,
-) -> Result<PendingAnswer, ApiError> {
-    let CommandOutcome::Sent { seq, at, duplicate } = *outcome else {
-        return Err(ApiError::Internal("the answer was not stored".into()));
-    };
-    let sent = v1::Sent {
-        conversation_id: id.to_string(),
-        client_msg_id: client_msg_id.as_str().to_owned(),
-        seq: seq.get(),
-        at: Some(timestamp_to_proto(at)),
-        duplicate,
-    };
-    Ok(Box::pin(std::future::ready(Ok(Some(Frame::Sent(sent))))))
-}
-
-/// A claimant reads each answer, and the one to an email question becomes the address. Returns the
-/// scale of a survey.
+/// The answer to an email question becomes the address, which a link must not change.
 async fn check_answer_through_link(
     client: &ConnectedClient,
     id: ConversationId,
     answer: &AnswerInput,
-) -> Result<Option<QuestionKind>, ApiError> {
+) -> Result<(), ApiError> {
     let ask = load_question(client, id, answer.ask_seq).await?;
     // The link may be months old, or forwarded.
     if ask.question == CONFIRMATION_QUESTION && &*answer.value != PERSON_CHOICE {
         return Err(ApiError::Forbidden("sign in to the website to confirm an action".into()));
     }
-    match ask.kind() {
-        v1::QuestionKind::Email => {}
-        v1::QuestionKind::Stars => return Ok(Some(QuestionKind::Stars)),
-        v1::QuestionKind::Score => return Ok(Some(QuestionKind::Score)),
-        _ if client.basis.is_link_of_claim() => return Err(link_of_claim_error()),
-        _ => return Ok(None),
+    if ask.kind() != v1::QuestionKind::Email {
+        return Ok(());
     }
 
     let summary = client.load_conversation_summary(id).await?;
     match &summary.email_address {
-        Some(address) if address.eq_ignore_ascii_case(answer.value.trim()) => Ok(None),
+        Some(address) if address.eq_ignore_ascii_case(answer.value.trim()) => Ok(()),
         _ => Err(address_change_by_link_error()),
     }
 }

@@ -4,7 +4,6 @@ use super::conversation_editor::ConversationEditor;
 use super::conversation_opening::submit_opening_command;
 use super::conversation_start::{self, NewConversation};
 use super::execution::{RequestAnswer, RequestExecution, RequestResult};
-use super::private_answers::try_private_answer;
 use super::submission::{submit_command_envelope, submit_for_done};
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
@@ -14,7 +13,6 @@ use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::limits::start_throttle::ArrivalStep;
 use frontdesk_core::principal::Origin;
-use frontdesk_core::rules::QuestionKind;
 use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_desk_core::visited_pages::clean_visited_pages;
 use frontdesk_proto::v1::{self, server_frame::Frame};
@@ -65,10 +63,7 @@ pub(super) fn rate_conversation(
     Ok(RequestExecution::ordered(async move {
         // A resolved conversation takes a rating, and its comment reaches the staff.
         check_visitor_not_blocked(&client.shared, client.principal(), id).await?;
-        match try_private_answer(&client, id, QuestionKind::Stars, score).await? {
-            Some(_) => Ok(Some(Frame::Done(v1::Done {}))),
-            None => submit_for_done(&client, id, rate).await,
-        }
+        submit_for_done(&client, id, rate).await
     }))
 }
 

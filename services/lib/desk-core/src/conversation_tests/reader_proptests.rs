@@ -9,6 +9,7 @@ use crate::customers::{CustomerRecord, find_doubtful_sender};
 use crate::email::transcript::decide_transcript_request;
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, Verification};
 use frontdesk_core::ids::{CustomerId, Seq};
+use frontdesk_core::rules::QuestionKind;
 use frontdesk_core::time::Timestamp;
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -29,7 +30,7 @@ enum ReaderStep {
     WriteInPortal,
     RateInPortal,
     TypeAddress(&'static str),
-    VerifyByLink,
+    MarkAsVerified,
     SignIn(&'static str),
 }
 
@@ -47,7 +48,7 @@ fn any_reader_step() -> impl Strategy<Value = ReaderStep> {
         1 => select(ADDRESSES).prop_map(TypeAddress),
         1 => select(ADDRESSES).prop_map(SignIn),
         1 => select(CHECKS).prop_map(ReceiveEmail),
-        4 => select(vec![WithdrawVerification, WriteInPortal, RateInPortal, VerifyByLink]),
+        4 => select(vec![WithdrawVerification, WriteInPortal, RateInPortal, MarkAsVerified]),
     ]
 }
 
@@ -60,8 +61,8 @@ fn take_step(conversation: &mut Conversation, step: ReaderStep) -> Option<()> {
     let in_widget = summary.is_readable_in_widget();
 
     let command = match step {
-        TypeAddress(_) | VerifyByLink | SignIn(_) if !in_widget => return None,
-        // Such words start a linked conversation.
+        TypeAddress(_) | MarkAsVerified | SignIn(_) if !in_widget => return None,
+        // Only a conversation without a widget tells the link's token from the visitor's own.
         WriteInPortal | RateInPortal if in_widget || address.is_none() => return None,
         Correct(to) => Command::CorrectAddress(Box::new(AddressCorrection {
             removed: Vec::from_iter(address.map(|address| address.parse().unwrap())),
@@ -79,8 +80,8 @@ fn take_step(conversation: &mut Conversation, step: ReaderStep) -> Option<()> {
         WriteInPortal => send_command(&id, "My IBAN"),
         RateInPortal => Command::Rate { score: 5, comment: "".into() },
         TypeAddress(typed) => contact_command(typed),
-        VerifyByLink => {
-            let verified = ClaimedAddress::email(address?).verify_by_link();
+        MarkAsVerified => {
+            let verified = ClaimedAddress::email(address?).verify_by_staff();
             Command::SetVerification(CustomerAddress::Verified(verified).into())
         }
         SignIn(email) => sign_in_with_address(email),
@@ -107,7 +108,7 @@ fn sign_in_with_address(email: &str) -> Command {
 struct ReaderLedger {
     /// The first owner who has appeared, and the addresses that this person has chosen since.
     owners: BTreeSet<&'static str>,
-    /// All addresses that could get a link.
+    /// All addresses that could get an email.
     past_readers: BTreeSet<&'static str>,
     has_verified_message: bool,
 }
@@ -129,7 +130,7 @@ impl ReaderLedger {
         self.has_verified_message |=
             matches!(step, ReceiveEmail(SenderCheck::Verified)) && self.past_readers.len() == 1;
         match step {
-            ReceiveEmail(_) | WriteInPortal | RateInPortal | VerifyByLink => {
+            ReceiveEmail(_) | WriteInPortal | RateInPortal | MarkAsVerified => {
                 self.owners.extend(reader);
             }
             TypeAddress(typed) if !self.owners.is_empty() => self.owners.extend([typed]),
@@ -179,7 +180,7 @@ fn address_outside_the_account_gets_no_look_up_and_no_code() {
         (ReaderStep::SignIn(ADA), true),
         (ReaderStep::TypeAddress(EVE), false),
         (ReaderStep::RequestTranscript(EVE), false),
-        (ReaderStep::VerifyByLink, true),
+        (ReaderStep::MarkAsVerified, true),
     ] {
         take_step(&mut chat, step).unwrap();
 
@@ -211,7 +212,8 @@ proptest! {
         let mut ledger = ReaderLedger::new(contact);
         let is_in_owners_record =
             matches!(contact, FirstContact::StaffEmail | FirstContact::Email(SenderCheck::Relayed));
-        let mut used_bindings = BTreeSet::from_iter(conversation.summary().link_binding());
+        let first_binding = conversation.summary().rating_binding(QuestionKind::Stars);
+        let mut used_bindings = BTreeSet::from_iter(first_binding);
         for step in steps {
             let before = conversation.summary();
             let Some(()) = take_step(&mut conversation, step) else { continue };
@@ -231,7 +233,8 @@ proptest! {
                 prop_assert!(!may_correct(false) || ledger.past_readers.contains(to));
             }
 
-            if let Some(binding) = after.link_binding() {
+            prop_assert!(after.link_binding().is_none() || after.has_known_owner());
+            if let Some(binding) = after.rating_binding(QuestionKind::Stars) {
                 let is_new_reader = reader != find_email_reader(&before);
                 prop_assert_eq!(used_bindings.insert(binding), is_new_reader);
             }

@@ -8,7 +8,6 @@ pub mod mailbox;
 mod settings;
 mod smtp_failure;
 pub mod transcript;
-pub mod verification;
 
 pub use limits::{
     EmailAddressHash, EmailClass, EmailLimit, EmailLimitScope, SENT_EMAIL_RETENTION,

@@ -19,12 +19,6 @@ const MAX_ORIGIN_BYTES: usize = 300;
 pub struct PageOrigin(String);
 
 impl PageOrigin {
-    /// The origin that a browser would send from this address. An app's page has none, because no
-    /// link can lead to it.
-    pub fn of_page(page: &str) -> Option<Self> {
-        Some(Self::from_header(&url::Url::parse(page).ok()?.origin().ascii_serialization()))
-    }
-
     /// Parses an `Origin` header. An invalid value counts as `null`.
     pub fn from_header(header: &str) -> Self {
         let origin =
@@ -270,7 +264,6 @@ mod tests {
             assert!(!allows("capacitor://localhost", other), "{other}");
         }
         assert!(!PageOrigin::from_header("app://chat.example").is_served_by("chat.example"));
-        assert!(PageOrigin::of_page("capacitor://localhost/cart").unwrap().is_opaque());
     }
 
     #[test]

@@ -12,7 +12,7 @@ macro_rules! declare_labels {
 
 declare_labels! {
     TRANSPORT: "transport" = &["ws_protobuf", "ws_json", "grpc", "http"];
-    EMAIL_KIND: "kind" = &["answers", "transcript", "verification", "rule", "auto-reply", "staff"];
+    EMAIL_KIND: "kind" = &["answers", "transcript", "rule", "auto-reply", "staff"];
     EMAIL_STATE: "state" = &["sent", "delayed", "overdue", "failed"];
     LIMIT: "limit" = &frontdesk_core::limits::LIMIT_NAMES;
     CLOSE_REASON: "reason" = &[

@@ -14,7 +14,6 @@ import type {
   WidgetHost,
 } from "../loader-contract";
 import { SiteStorage } from "../site-storage";
-import { followLink, VISITOR_ANSWER, VISITOR_QUESTION } from "../visitor-handover";
 import { decodeWidgetDocument, type WidgetDocument } from "../widget-document";
 import type { WidgetTexts } from "../widget-texts";
 import { AppFiles } from "./app-files";
@@ -109,10 +108,6 @@ export class WidgetController implements InviterHost {
     this.#refresh();
     this.emit("ready", {});
     if (location.hash.startsWith("#frontdesk-link=")) this.open();
-    if (location.hash === VISITOR_QUESTION) {
-      const stored = encodeURIComponent(this.#storage.read("token"));
-      followLink(`${this.baseUrl}/portal/${VISITOR_ANSWER}${stored}`, "origin");
-    }
   }
 
   // ---- Calls of the page ---------------------------------------------------

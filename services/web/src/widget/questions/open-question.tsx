@@ -1,7 +1,7 @@
 // The question at the end of the thread. A site without a survey of its own gets five stars.
 
 import type { Chat, Delivery } from "@frontdesk/client";
-import { useRef, useState } from "preact/hooks";
+import { useRef } from "preact/hooks";
 import type { ChatViewProps } from "../conversation-view";
 import type { PanelStore } from "../panel-store";
 import { rejectionText, useDelivery } from "../use-delivery";
@@ -33,8 +33,6 @@ function AnswerableQuestion({ store, chat }: ChatViewProps) {
   const { texts } = store;
   const { question } = chat.state;
   const [delivery, watchDelivery] = useDelivery();
-  // No event confirms a private answer, because the visitor of the chat would see it.
-  const [hasAnsweredPrivately, setAnsweredPrivately] = useState(false);
   const element = useRef<HTMLDivElement>(null);
   const hasAnswer = chat.messages.some(
     ({ answer, seq, status }) =>
@@ -43,22 +41,14 @@ function AnswerableQuestion({ store, chat }: ChatViewProps) {
       // A button of the home screen is on its way as a plain message.
       (answer?.askSeq === question.seq || (chat.state.inQuickReplies && !seq)),
   );
-  const send = (value: string, words?: string) => {
-    const comment = store.repliesPrivately ? undefined : words;
+  const send = (value: string, comment?: string) => {
     // The controls disappear. From the thread, Tab leads to the next question, and no keyboard opens.
     element.current?.closest<HTMLElement>(".message-scroller")?.focus();
     const sent: Delivery = question ? chat.answer(value, comment) : chat.rate(+value, comment);
     // The form comes back with its content, so the thread need not keep the rejected answer.
-    sent.stored.then(
-      () => {
-        setAnsweredPrivately(store.repliesPrivately);
-        if (words && !comment) void store.sendPrivateReply(words);
-      },
-      () => chat.discard(sent.id),
-    );
+    sent.stored.catch(() => chat.discard(sent.id));
     watchDelivery(sent);
   };
-  if (hasAnsweredPrivately) return <SiteMessage text={texts.ratingThanks} />;
   return (
     <div ref={element}>
       <QuestionForm

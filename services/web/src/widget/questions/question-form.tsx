@@ -37,7 +37,6 @@ export function QuestionForm(props: QuestionFormProps) {
   const field = (TEXT_FIELDS as Record<string, TextField>)[kind ?? ""];
   // The visitor can answer a question of a newer kind with a plain message.
   if (!isChoice && !isScale && !field) return null;
-  if (!isScale && props.store.repliesPrivately) return null;
   return (
     <fieldset class="question" part="question" data-card={!isChoice} hidden={props.isSending}>
       <legend class={props.showsPrompt ? undefined : "visually-hidden"}>{prompt}</legend>

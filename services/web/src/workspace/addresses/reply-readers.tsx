@@ -3,7 +3,6 @@
 import type { ReplyReaders } from "@frontdesk/client/api";
 import type { ConversationEvent } from "@frontdesk/client/staff";
 import { channelTitle } from "../channels/site-channels";
-import { Button } from "../kit";
 import type { ChatProps } from "../store/chat-props";
 import type { StaffChat } from "../store/staff-chat";
 import { type QueryState, useQuery } from "../store/use-workspace";
@@ -37,13 +36,11 @@ export function ReplyReaderList({ store, chat, readers }: ChatProps & ReadersPro
   if (readers.error) return <p class="reply-readers">{t("readersUnknown")}</p>;
   if (!readers.data) return null;
 
-  const { inWidget, addresses = [], copies = [], canVerifyByLink } = readers.data;
+  const { inWidget, addresses = [], copies = [] } = readers.data;
   const reached = addresses.filter(
     ({ channel }) => channel !== "email" || store.welcome?.sendsEmail,
   );
   if (!inWidget && reached.length + copies.length === 0) return null;
-  const verify = () =>
-    store.attempt(() => store.call("SendVerificationEmail", { conversationId: chat.id }));
   return (
     <div class="reply-readers">
       <div class="grow">
@@ -63,14 +60,11 @@ export function ReplyReaderList({ store, chat, readers }: ChatProps & ReadersPro
             chat.blindCopies.map((address) => (
               <li key={address}>{t("blindReader", { address })}</li>
             ))}
-          {reached.some(({ channel }) => channel === "email") && <li>{t("linkReader")}</li>}
+          {reached.some((one) => one.channel === "email" && one.verified) && (
+            <li>{t("linkReader")}</li>
+          )}
         </ul>
       </div>
-      {canVerifyByLink && (
-        <Button class="secondary small" onClick={(event) => event.detail < 2 && verify()}>
-          {t("verify")}
-        </Button>
-      )}
     </div>
   );
 }

@@ -53,11 +53,9 @@ function linkEventText(event: ConversationEvent): string | undefined {
 }
 
 function addressEventText(event: ConversationEvent): string | undefined {
-  const { transcriptRequested, verificationRequested, messengerAddressChanged } = event;
+  const { transcriptRequested, messengerAddressChanged } = event;
   if (transcriptRequested)
     return t("transcriptRequested", { email: transcriptRequested.email ?? "" });
-  if (verificationRequested)
-    return t("verificationRequested", { email: verificationRequested.email ?? "" });
   if (event.verificationChanged) return verificationText(event.verificationChanged.address);
   if (messengerAddressChanged) {
     const { openingChannel, address = "" } = messengerAddressChanged;
@@ -67,7 +65,6 @@ function addressEventText(event: ConversationEvent): string | undefined {
 }
 
 function verificationText({ address = "", verified, verification }: CustomerAddress = {}): string {
-  if (verification === "VERIFICATION_LINK") return t("verifiedByLink", { address });
   if (verification === "VERIFICATION_STAFF") return t("verifiedByStaff", { address });
   return t(verified ? "addressVerified" : "noLongerVerified", { address });
 }

@@ -17,10 +17,6 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reference: "الرقم المرجعي",
     transcript_subject: "نص محادثتك مع {site}",
     transcript_shortened: "المحادثة طويلة، لذا تعرض هذه الرسالة نهايتها فقط.",
-    verification_subject: "تأكيد بريدك الإلكتروني لدى {site}",
-    verification_text: "افتح الرابط في المتصفح الذي تحدثت معنا من خلاله. إن لم تكن أنت، فتجاهل هذه \
-        الرسالة.",
-    verify_address: "تأكيد عنواني",
     time_zone: "المنطقة الزمنية",
     why_sent: "تم تقديم هذا العنوان في محادثة مع {site}.",
     unsubscribe: "إيقاف الرسائل التلقائية",

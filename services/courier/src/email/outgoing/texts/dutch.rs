@@ -17,10 +17,6 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reference: "Referentie",
     transcript_subject: "Verslag van uw gesprek met {site}",
     transcript_shortened: "Het gesprek is lang, dus deze e-mail toont alleen het einde.",
-    verification_subject: "Bevestig uw e-mailadres voor {site}",
-    verification_text: "Open de link in de browser waarin u met ons hebt gechat. Was u dat \
-        niet? Negeer dan deze e-mail.",
-    verify_address: "Mijn adres bevestigen",
     time_zone: "Tijdzone",
     why_sent: "Dit adres is opgegeven in een gesprek met {site}.",
     unsubscribe: "Afmelden voor automatische e-mails",

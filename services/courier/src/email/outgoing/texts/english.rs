@@ -17,10 +17,6 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reference: "Reference",
     transcript_subject: "Transcript of your conversation with {site}",
     transcript_shortened: "The conversation is long, so this email shows only its end.",
-    verification_subject: "Verify your email address for {site}",
-    verification_text: "Open the link in the browser in which you chatted with us. If that was not \
-        you, ignore this email.",
-    verify_address: "Verify my address",
     time_zone: "Time zone",
     why_sent: "This address was given in a conversation with {site}.",
     unsubscribe: "Stop automatic emails",

@@ -17,10 +17,6 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reference: "Référence",
     transcript_subject: "Transcription de votre conversation avec {site}",
     transcript_shortened: "La conversation est longue : cet e-mail n’en montre que la fin.",
-    verification_subject: "Vérifiez votre adresse e-mail pour {site}",
-    verification_text: "Ouvrez le lien dans le navigateur où vous avez discuté avec nous. Si ce \
-        n’était pas vous, ignorez cet e-mail.",
-    verify_address: "Vérifier mon adresse",
     time_zone: "Fuseau horaire",
     why_sent: "Cette adresse a été indiquée dans une conversation avec {site}.",
     unsubscribe: "Ne plus recevoir d’e-mails automatiques",

@@ -17,10 +17,6 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reference: "Referenz",
     transcript_subject: "Verlauf Ihres Gesprächs mit {site}",
     transcript_shortened: "Das Gespräch ist lang, daher zeigt diese E-Mail nur sein Ende.",
-    verification_subject: "Bestätigen Sie Ihre E-Mail-Adresse für {site}",
-    verification_text: "Öffnen Sie den Link in dem Browser, in dem Sie mit uns gechattet haben. \
-        Falls das nicht Sie waren, ignorieren Sie diese E-Mail.",
-    verify_address: "Adresse bestätigen",
     time_zone: "Zeitzone",
     why_sent: "Diese Adresse wurde in einem Gespräch mit {site} angegeben.",
     unsubscribe: "Automatische E-Mails abbestellen",

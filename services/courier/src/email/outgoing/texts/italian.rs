@@ -18,10 +18,6 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     transcript_subject: "Trascrizione della tua conversazione con {site}",
     transcript_shortened: "La conversazione è lunga, quindi questa e-mail ne mostra solo la \
         fine.",
-    verification_subject: "Verifica il tuo indirizzo e-mail per {site}",
-    verification_text: "Apri il link nel browser in cui hai chattato con noi. Se non eri tu, \
-        ignora questa e-mail.",
-    verify_address: "Verifica il mio indirizzo",
     time_zone: "Fuso orario",
     why_sent: "Questo indirizzo è stato indicato in una conversazione con {site}.",
     unsubscribe: "Non ricevere più e-mail automatiche",

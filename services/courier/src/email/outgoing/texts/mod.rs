@@ -29,9 +29,6 @@ pub(super) struct EmailTexts {
     pub(super) reference: &'static str,
     pub(super) transcript_subject: &'static str,
     pub(super) transcript_shortened: &'static str,
-    pub(super) verification_subject: &'static str,
-    pub(super) verification_text: &'static str,
-    pub(super) verify_address: &'static str,
     pub(super) time_zone: &'static str,
     pub(super) why_sent: &'static str,
     pub(super) unsubscribe: &'static str,
@@ -73,7 +70,6 @@ mod tests {
             for (text, placeholder) in [
                 (texts.answers_subject, "{site}"),
                 (texts.transcript_subject, "{site}"),
-                (texts.verification_subject, "{site}"),
                 (texts.why_sent, "{site}"),
                 (texts.attribution, "{time}"),
                 (texts.attribution, "{sender}"),

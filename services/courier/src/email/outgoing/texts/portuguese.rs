@@ -17,10 +17,6 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reference: "Referência",
     transcript_subject: "Transcrição da sua conversa com {site}",
     transcript_shortened: "A conversa é longa, por isso este e-mail mostra apenas o final.",
-    verification_subject: "Confirme seu endereço de e-mail para {site}",
-    verification_text: "Abra o link no navegador em que você conversou conosco. Se não foi você, \
-        ignore este e-mail.",
-    verify_address: "Confirmar meu endereço",
     time_zone: "Fuso horário",
     why_sent: "Este endereço foi informado em uma conversa com {site}.",
     unsubscribe: "Parar de receber e-mails automáticos",

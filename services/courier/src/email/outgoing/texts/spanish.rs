@@ -17,10 +17,6 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reference: "Referencia",
     transcript_subject: "Transcripción de su conversación con {site}",
     transcript_shortened: "La conversación es larga, así que este correo solo muestra el final.",
-    verification_subject: "Verifique su dirección de correo para {site}",
-    verification_text: "Abra el enlace en el navegador en el que chateó con nosotros. Si no fue \
-        usted, ignore este correo.",
-    verify_address: "Verificar mi dirección",
     time_zone: "Zona horaria",
     why_sent: "Esta dirección se indicó en una conversación con {site}.",
     unsubscribe: "Dejar de recibir correos automáticos",

@@ -185,12 +185,6 @@ impl Readers {
             ReadersCommand::SetVerification(address) => {
                 return Ok(self.events_for_verification(address));
             }
-            ReadersCommand::RequestVerification { client_msg_id, email } => {
-                EventBody::VerificationRequested {
-                    client_msg_id: client_msg_id.clone(),
-                    email: email.clone(),
-                }
-            }
             ReadersCommand::RequestTranscript { client_msg_id, email } => {
                 EventBody::TranscriptRequested {
                     client_msg_id: client_msg_id.clone(),
@@ -484,7 +478,6 @@ fn concerns_email(body: &EventBody) -> bool {
         EventBody::DeliveryAttempted(_)
         | EventBody::RecipientsChanged(_)
         | EventBody::TranscriptRequested { .. }
-        | EventBody::VerificationRequested { .. }
         | EventBody::Imported(_)
         // Followers get emails, also those of a merged conversation.
         | EventBody::FollowingChanged { .. }

@@ -9,30 +9,30 @@
 //! Two readers need no rule here. A person in Cc gets only the replies that name them, and no link.
 //! A messenger's replies and file links go to its sender.
 //!
-//! An address that was typed in a chat still gets a link. Only the visitor or the staff can name that
-//! address, so an outsider cannot send the link to himself, and without it a visitor who has left
-//! could neither answer the survey nor fetch a large file. The address gets no look-up result.
-//!
-//! The link in an email to a claimed address may have been forwarded, so its token stores no words
-//! (`is_harmless_in_claim` in the gateway). `ReplyThroughLink` hands them to the courier as an
-//! unchecked email instead. Each such reply starts its own linked conversation, so a forwarded link
-//! opens no earlier one.
+//! An address that is only claimed may be mistyped, so its owner is no reader. Its emails contain the
+//! replies, and links that each grant one thing: a file of such a reply, or a rating. The owner can
+//! answer by email, which starts a linked conversation that the chat's visitor cannot read.
 
 use super::fields::ConversationSummary;
 use crate::addresses::{CustomerAddress, SenderCheck, VerifiedAddress};
 use crate::conversation::parts::readers::is_same_address;
 use crate::conversation::values::{ActionCustomer, MessageOrigin, is_messenger};
 use crate::ids::{Seq, VisitorId};
+use crate::rules::QuestionKind;
 use crate::visitor_ids::is_derived_uuid;
 
 /// A way by which content reaches an outsider. Each has its own rule, because an outsider has a
 /// different attack on each.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Disclosure<'a> {
-    /// A reply, a survey, a rule's transcript or a link. The link opens all messages and files.
-    /// The forger of an SMS could name an address for it (test
+    /// A reply, a survey or a rule's template. The forger of an SMS could name an address for it,
+    /// and would get the replies to the number's owner (test
     /// `address_from_a_forgeable_sms_gets_no_link`).
     Email { to: &'a str },
+    /// A rule's transcript, or a link that opens all messages and files. The stranger behind a
+    /// mistyped address would read the visitor's words (test
+    /// `typed_address_gets_the_replies_and_no_way_into_the_chat`).
+    History { to: &'a str },
     /// A reader has requested it at this `seq`. The stranger behind a removed address must not get
     /// one that still waits (test `removed_address_gets_a_transcript_only_on_a_new_request`).
     Transcript { to: &'a str, seq: Seq },
@@ -57,6 +57,7 @@ impl ConversationSummary {
             Disclosure::Email { to } => {
                 is_current(to) && !self.has_address_from_forgeable_message()
             }
+            Disclosure::History { to } => is_current(to) && self.verified_email().is_some(),
             Disclosure::Transcript { to, seq } => {
                 // The history has only the last of several removed addresses.
                 let may_be_removed = was_removed(to) || history.was_redirected;
@@ -85,8 +86,19 @@ impl ConversationSummary {
     /// The text to which a link is bound. `None` if no link may open the conversation.
     pub fn link_binding(&self) -> Option<String> {
         let to = self.email_address.as_deref()?;
+        self.may_disclose(Disclosure::History { to }).then(|| self.address_binding(to))
+    }
+
+    /// The same for a link that only gives a rating on this scale. It never equals `link_binding`.
+    pub fn rating_binding(&self, scale: QuestionKind) -> Option<String> {
+        let to = self.email_address.as_deref()?;
+        let scale = if scale == QuestionKind::Score { "score" } else { "stars" };
         self.may_disclose(Disclosure::Email { to })
-            .then(|| format!("{} {}", to.to_lowercase(), self.reader_history.address_changes))
+            .then(|| format!("{} {scale}", self.address_binding(to)))
+    }
+
+    fn address_binding(&self, to: &str) -> String {
+        format!("{} {}", to.to_lowercase(), self.reader_history.address_changes)
     }
 
     /// A forged SMS can answer a question for an email address.
@@ -144,12 +156,6 @@ impl ConversationSummary {
         self.email_of_visitor().is_some_and(|own| own.sender_check() < check)
     }
 
-    /// A link can verify only this address. A stranger may have talked the staff into another one.
-    pub fn address_claimed_by_browser(&self) -> Option<&str> {
-        let is_claimed = self.is_readable_in_widget() && !self.is_private_to_address();
-        self.email_address.as_deref().filter(|_| is_claimed && !self.reader_history.was_redirected)
-    }
-
     /// Whether only the owner of `email_address` can read the conversation. Another person may
     /// still have written in it.
     pub fn is_private_to_address(&self) -> bool {
@@ -205,7 +211,7 @@ impl ActionCustomer {
     pub fn of_asker(summary: &ConversationSummary, origin: Option<&MessageOrigin>) -> Option<Self> {
         if let Some(origin) = origin.filter(|origin| is_messenger(&origin.channel)) {
             let sender = origin.sender_address()?.verified()?.clone();
-            // The link in an email would show the shop's answers to a second reader.
+            // An answer may go out by email, so the shop's data could reach a mistyped address.
             let is_only_reader =
                 summary.email_address.is_none() || summary.verified_email().is_some();
             return Self::from_stored(None, None, is_only_reader.then_some(sender));

@@ -94,7 +94,7 @@ fn signed_attributes_replace_typed_ones_until_the_erasure() {
 
 #[test]
 fn link_verifies_only_its_address_for_its_visitor() {
-    let verified = CustomerAddress::Verified(ClaimedAddress::email(ADA).verify_by_link());
+    let verified = CustomerAddress::Verified(ClaimedAddress::email(ADA).verify_by_staff());
     let verify = Command::SetVerification(verified.into());
     let mut conversation = new_conversation().0;
     assert_eq!(conversation.run_command(&Origin::System, &verify, 101), []);

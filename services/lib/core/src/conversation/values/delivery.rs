@@ -150,8 +150,6 @@ pub enum DeliveryContent {
     /// The same answers, for one recipient in Cc.
     Copy,
     Transcript,
-    /// The link that verifies a claimed address.
-    Verification,
     /// A template, sent by the rule action `email`.
     Rule,
     /// Messages of rules or of the assistant.
