@@ -13,7 +13,7 @@ const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
     ),
     (
         "CustomerAddress::of_sender(",
-        &["channels/senders.rs", "incoming/email_identity.rs", "conversation/values/messages.rs"],
+        &["channels/senders.rs", "parsing/email_identity.rs", "conversation/values/messages.rs"],
     ),
     (
         "::from_stored_verification(",

@@ -1,11 +1,11 @@
 //! Decides who has written an email: its sender, the person in `Reply-To`, or a colleague in Cc.
 //! Anybody can write these fields, so they verify an address only from a trusted relay.
 
-use super::automatic_email::EmailAuthor;
-use super::parsed_email::ParsedEmail;
+use super::parsing::automatic_email::EmailAuthor;
+use super::parsing::parsed_email::ParsedEmail;
+use super::parsing::sender_check::check_sender;
 use super::personal_email::PersonalEmail;
 use super::receiver_state::EmailReceiver;
-use super::sender_check::check_sender;
 use super::thread_search::FoundThread;
 use super::threads::EmailSender;
 use crate::email::outgoing::EmailKey;

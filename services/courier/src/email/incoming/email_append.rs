@@ -1,8 +1,8 @@
 //! Makes a message of an email, and starts its conversation if that does not exist yet.
 
-use super::automatic_email::EmailAuthor;
 use super::correspondents::is_own_address;
-use super::parsed_email::EmailOmission;
+use super::parsing::automatic_email::EmailAuthor;
+use super::parsing::parsed_email::EmailOmission;
 use super::personal_email::PersonalEmail;
 use super::receiver_state::EmailReceiver;
 use super::threads::has_unanswered_starts;

@@ -1,7 +1,7 @@
 //! Handles the emails that do not become messages. The desk lists each of them for the staff.
 
-use super::automatic_email::EmailAuthor;
-use super::parsed_email::ParsedEmail;
+use super::parsing::automatic_email::EmailAuthor;
+use super::parsing::parsed_email::ParsedEmail;
 use super::receive_error::ReceiveError;
 use super::receiver_state::EmailReceiver;
 use super::thread_search::FoundThread;

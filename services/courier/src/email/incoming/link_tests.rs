@@ -1,8 +1,8 @@
 //! Tests that all replies to a chat with a claimed address meet in one linked conversation.
 
 use super::IncomingEmailService;
-use super::email_identity::email_id_of_sender;
-use super::parsed_email::ParsedEmail;
+use super::parsing::email_identity::email_id_of_sender;
+use super::parsing::parsed_email::ParsedEmail;
 use super::receiver_state::EmailReceiver;
 use crate::email::outgoing::EmailKey;
 use crate::email::received::store::IncomingEmailRecord;

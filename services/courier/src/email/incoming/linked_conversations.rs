@@ -1,7 +1,7 @@
 //! Continues a conversation whose address is only claimed in a linked one, which the claimant cannot
 //! read. An event in each of the two shows the link to the staff.
 
-use super::email_identity::link_id_of_sender;
+use super::parsing::email_identity::link_id_of_sender;
 use super::personal_email::PersonalEmail;
 use super::receiver_state::EmailReceiver;
 use super::thread_search::FoundThread;

@@ -1,6 +1,7 @@
 //! Receives email from IMAP mailboxes and from gateways, and appends it to conversations.
 //!
-//! `receiver` takes each email through these steps:
+//! `imap` fetches the emails of a mailbox, and `parsing` reads the bytes of one. `receiver` then
+//! takes each email through these steps:
 //!
 //! 1. It finds the site, and sets aside bounces, automatic replies and flagged spam, which never
 //!    become messages.
@@ -17,41 +18,26 @@
 //! a crash, the repeated email therefore goes to the same conversation, which recognises the id if
 //! it already has the message.
 
-mod automatic_email;
 mod correspondents;
 mod email_append;
-mod email_headers;
-mod email_identity;
 mod folded_words;
 mod forward_answers;
-mod imap_account;
-mod imap_connection;
+mod imap;
 mod kept_out;
-mod kept_sources;
 #[cfg(test)]
 pub(crate) mod link_tests;
 mod linked_conversations;
-mod mailbox_connection;
-mod mailbox_reader;
-mod mime_parts;
-mod parsed_email;
-#[cfg(test)]
-mod parsing_tests;
+mod parsing;
 mod personal_email;
-mod postponed_emails;
 mod receive_error;
 mod receiver;
 mod receiver_state;
 mod restore;
-mod returned_secrets;
-mod safe_html;
-mod sender_check;
-mod site_mailboxes;
 mod thread_choice;
 mod thread_search;
 mod threads;
 
-pub use parsed_email::fuzz_incoming_email;
+pub use parsing::parsed_email::fuzz_incoming_email;
 
 use crate::email::mailboxes::round_trip::RoundTrip;
 use crate::files::FileNeed;
@@ -69,14 +55,14 @@ use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{ConnectMailboxRequest, KeptOutEmail, MailboxStatus};
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::outbound::OutboundClient;
-use imap_account::ImapAccount;
-use imap_connection::ImapConnection;
-use mailbox_connection::prepare_connection;
-use mailbox_reader::{MailboxReader, mailbox_subject, report_mailbox_away_time};
+use imap::imap_account::ImapAccount;
+use imap::imap_connection::ImapConnection;
+use imap::mailbox_connection::prepare_connection;
+use imap::mailbox_reader::{MailboxReader, mailbox_subject, report_mailbox_away_time};
+use imap::postponed_emails::stuck_emails_subject;
+use imap::site_mailboxes::SiteMailboxReaders;
 use parking_lot::Mutex;
-use postponed_emails::stuck_emails_subject;
 use receiver_state::EmailReceiver;
-use site_mailboxes::SiteMailboxReaders;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;

@@ -1,7 +1,7 @@
 //! An email that has passed the filters for robots and spam, together with its site and its sender.
 
-use super::automatic_email::EmailAuthor;
-use super::parsed_email::ParsedEmail;
+use super::parsing::automatic_email::EmailAuthor;
+use super::parsing::parsed_email::ParsedEmail;
 use super::threads::EmailSender;
 use crate::conversations::hash_fields;
 use crate::files::FileNeed;

@@ -7,7 +7,7 @@ use frontdesk_rpc::ApiError;
 
 /// The email is not handled yet.
 #[derive(derive_more::From)]
-pub(super) enum ReceiveError {
+pub(crate) enum ReceiveError {
     /// Only emails to this site must wait.
     SiteLimit(SiteId, ApiError),
     SenderLimit(SiteId, LimitExceeded),

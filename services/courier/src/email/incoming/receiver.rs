@@ -3,10 +3,10 @@
 //!
 //! After an error, the same email may be received again. A rejection is a receipt and is final.
 
-use super::automatic_email::{EmailAuthor, is_flagged_as_spam};
 use super::correspondents::is_own_address;
 use super::kept_out::{BLOCKED, NO_SENDER};
-use super::parsed_email::{MailboxArrival, ParsedEmail};
+use super::parsing::automatic_email::{EmailAuthor, is_flagged_as_spam};
+use super::parsing::parsed_email::{MailboxArrival, ParsedEmail};
 use super::personal_email::PersonalEmail;
 use super::receive_error::ReceiveError;
 use super::receiver_state::EmailReceiver;

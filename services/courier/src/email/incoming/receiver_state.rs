@@ -1,7 +1,7 @@
 //! The state that all steps of receiving share: budgets, the email key and the parser's threads.
 //! Each step adds its methods in its own file, and `receiver` calls them in order.
 
-use super::parsed_email::{ParsedEmail, parse_email};
+use super::parsing::parsed_email::{ParsedEmail, parse_email};
 use crate::CourierContext;
 use crate::budgets::CourierBudgets;
 use crate::email::outgoing::EmailKey;
@@ -15,7 +15,7 @@ use tokio::sync::{OnceCell, Semaphore};
 
 const MAX_PARSING_THREADS: usize = 2;
 
-pub(super) struct EmailReceiver {
+pub(crate) struct EmailReceiver {
     pub(super) context: CourierContext,
     /// The user name of the IMAP mailbox, if that is an address.
     pub(super) mailbox_address: Option<EmailAddress>,

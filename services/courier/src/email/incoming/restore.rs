@@ -1,9 +1,9 @@
 //! Makes a message of a filtered email when an agent asks. Restoring skips filters and limits, but
 //! must never make a sender more trusted.
 
-use super::automatic_email::EmailAuthor;
-use super::kept_sources::FILES_LEFT_OUT_FIELD;
-use super::parsed_email::{EmailOmission, ParsedEmail};
+use super::parsing::automatic_email::EmailAuthor;
+use super::parsing::kept_sources::FILES_LEFT_OUT_FIELD;
+use super::parsing::parsed_email::{EmailOmission, ParsedEmail};
 use super::receiver_state::EmailReceiver;
 use crate::conversations::hash_fields;
 use crate::files::FileNeed;

@@ -1,9 +1,9 @@
 //! Finds the site of an email and the conversations to which it refers. Finding one gives the
 //! sender no right: `threads.rs` decides that.
 
-use super::automatic_email::EmailAuthor;
-use super::email_identity::email_id_of_sender;
-use super::parsed_email::ParsedEmail;
+use super::parsing::automatic_email::EmailAuthor;
+use super::parsing::email_identity::email_id_of_sender;
+use super::parsing::parsed_email::ParsedEmail;
 use super::receiver_state::EmailReceiver;
 use super::threads::ThreadCandidate;
 use crate::email::outgoing::{EmailKey, EmailRecipient};
@@ -237,7 +237,7 @@ fn choose_addressed_site<'s>(
 
 #[cfg(test)]
 mod tests {
-    use super::super::parsed_email::parse_email;
+    use super::super::parsing::parsed_email::parse_email;
     use super::*;
     use frontdesk_desk_core::email::{EmailSettings, IncomingAddress};
     use frontdesk_desk_fakes::TestSite;

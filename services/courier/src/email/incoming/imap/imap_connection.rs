@@ -40,37 +40,37 @@ const IDLE_TIME: Duration = Duration::from_secs(180);
 const MAX_BYTES_FROM_SITE_SERVER: u64 = 3 * MAX_INCOMING_EMAIL_BYTES as u64;
 const SECONDS_PER_DAY: u64 = 86_400;
 
-pub(super) const SIGN_IN: &str = "sign in";
-pub(super) const OPEN_FOLDER: &str = "open the folder";
+pub(crate) const SIGN_IN: &str = "sign in";
+pub(crate) const OPEN_FOLDER: &str = "open the folder";
 
 trait ImapTransport: AsyncRead + AsyncWrite + Unpin + Send + Sync + Debug {}
 impl<T: AsyncRead + AsyncWrite + Unpin + Send + Sync + Debug> ImapTransport for T {}
 
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {step}: {reason}")]
-pub(super) struct ImapError {
-    pub(super) step: &'static str,
+pub(crate) struct ImapError {
+    pub(crate) step: &'static str,
     reason: String,
 }
 
 impl ImapError {
-    pub(super) fn new(step: &'static str, reason: impl Display) -> Self {
+    pub(crate) fn new(step: &'static str, reason: impl Display) -> Self {
         Self { step, reason: reason.to_string().chars().take(300).collect() }
     }
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct ListedEmail {
-    pub(super) size_bytes: usize,
-    pub(super) arrived_at: Timestamp,
+pub(crate) struct ListedEmail {
+    pub(crate) size_bytes: usize,
+    pub(crate) arrived_at: Timestamp,
 }
 
-pub(super) struct ImapConnection {
+pub(crate) struct ImapConnection {
     session: Session<Box<dyn ImapTransport>>,
-    pub(super) has_idle: bool,
-    pub(super) uid_validity: u32,
+    pub(crate) has_idle: bool,
+    pub(crate) uid_validity: u32,
     /// When the mailbox was opened.
-    pub(super) newest_uid: u32,
+    pub(crate) newest_uid: u32,
 }
 
 async fn run_step<T>(
@@ -193,7 +193,7 @@ async fn sign_in(account: &ImapAccount) -> Result<Session<Box<dyn ImapTransport>
 }
 
 impl ImapConnection {
-    pub(super) async fn open_mailbox(account: &ImapAccount) -> Result<Self, ImapError> {
+    pub(crate) async fn open_mailbox(account: &ImapAccount) -> Result<Self, ImapError> {
         let mut session = sign_in(account).await?;
         let opening = async {
             let has_idle = session.capabilities().await?.has_str("IDLE");
@@ -213,7 +213,7 @@ impl ImapConnection {
     }
 
     /// No email that has arrived since this time has a lower UID.
-    pub(super) async fn find_first_uid_since(
+    pub(crate) async fn find_first_uid_since(
         &mut self,
         since: Timestamp,
     ) -> Result<u32, ImapError> {
@@ -229,7 +229,7 @@ impl ImapConnection {
     }
 
     /// In ascending order.
-    pub(super) async fn list_uids_after(&mut self, last_uid: u32) -> Result<Vec<u32>, ImapError> {
+    pub(crate) async fn list_uids_after(&mut self, last_uid: u32) -> Result<Vec<u32>, ImapError> {
         let searching = async {
             self.session.noop().await?;
             // The search finds every email that was announced so far.
@@ -244,7 +244,7 @@ impl ImapConnection {
     }
 
     /// Those of `uids` that somebody has deleted or moved.
-    pub(super) async fn find_removed_uids(&mut self, uids: &[u32]) -> Result<Vec<u32>, ImapError> {
+    pub(crate) async fn find_removed_uids(&mut self, uids: &[u32]) -> Result<Vec<u32>, ImapError> {
         let searching = self.session.uid_search(format!("UID {},*", to_uid_set(uids)));
         let found = run_step("search for postponed emails", STEP_DEADLINE, searching).await?;
         // `*` matches the newest email. Without any match, the server may have rejected the search.
@@ -257,7 +257,7 @@ impl ImapConnection {
         run_step("fetch an email", FETCH_DEADLINE, fetching).await
     }
 
-    pub(super) async fn describe_emails(
+    pub(crate) async fn describe_emails(
         &mut self,
         uids: &[u32],
     ) -> Result<BTreeMap<u32, ListedEmail>, ImapError> {
@@ -271,7 +271,7 @@ impl ImapConnection {
     }
 
     /// The first `max_bytes` of an email.
-    pub(super) async fn fetch_email(
+    pub(crate) async fn fetch_email(
         &mut self,
         uid: u32,
         max_bytes: usize,
@@ -283,7 +283,7 @@ impl ImapConnection {
     }
 
     /// Returns when the mailbox may have a new email.
-    pub(super) async fn wait_for_email(self, poll_time: Duration) -> Result<Self, ImapError> {
+    pub(crate) async fn wait_for_email(self, poll_time: Duration) -> Result<Self, ImapError> {
         if !self.has_idle {
             sleep(poll_time).await;
             return Ok(self);

@@ -13,23 +13,23 @@ use url::Url;
 const EXPECTED_FORM: &str =
     "courier.imap_url must look like imaps://USER:PASSWORD@HOST/INBOX, with percent-encoded parts";
 
-pub(super) struct ImapAccount {
-    pub(super) host: String,
-    pub(super) port: u16,
-    pub(super) encryption: MailEncryption,
-    pub(super) ca_file: Option<PathBuf>,
-    pub(super) user: String,
+pub(crate) struct ImapAccount {
+    pub(crate) host: String,
+    pub(crate) port: u16,
+    pub(crate) encryption: MailEncryption,
+    pub(crate) ca_file: Option<PathBuf>,
+    pub(crate) user: String,
     /// Empty with OAuth.
-    pub(super) password: String,
-    pub(super) tokens: Option<Arc<EmailTokens>>,
-    pub(super) folder: String,
+    pub(crate) password: String,
+    pub(crate) tokens: Option<Arc<EmailTokens>>,
+    pub(crate) folder: String,
     /// `None` for the operator's mailbox, which all sites share.
-    pub(super) of_site: Option<SiteMailbox>,
+    pub(crate) of_site: Option<SiteMailbox>,
 }
 
 impl ImapAccount {
     /// `None` if no mailbox is set.
-    pub(super) fn from_settings(settings: &CourierSettings) -> Result<Option<Self>, String> {
+    pub(crate) fn from_settings(settings: &CourierSettings) -> Result<Option<Self>, String> {
         if settings.imap_url.trim().is_empty() {
             return Ok(None);
         }
@@ -43,7 +43,7 @@ impl ImapAccount {
         }))
     }
 
-    pub(super) fn of_site(mailbox: SiteMailbox, server: &MailEndpoint) -> Self {
+    pub(crate) fn of_site(mailbox: SiteMailbox, server: &MailEndpoint) -> Self {
         Self {
             host: server.host.clone(),
             port: server.port,
@@ -83,7 +83,7 @@ impl ImapAccount {
     }
 
     /// Names the stored cursor. Another password, port or encryption keeps it.
-    pub(super) fn mailbox_name(&self) -> String {
+    pub(crate) fn mailbox_name(&self) -> String {
         match &self.of_site {
             Some(own) => own.connection.cursor_name(&own.site),
             None => format!("{}@{}/{}", self.user, self.host, self.folder),

@@ -26,7 +26,7 @@ fn strip_comments(field: &str) -> (String, bool) {
 }
 
 /// Parsers disagree about the address in a field whose comment or quoted string never ends.
-pub(super) fn has_unclosed_from(headers: &EmailHeaders) -> bool {
+pub(crate) fn has_unclosed_from(headers: &EmailHeaders) -> bool {
     headers.values_of("from").map(strip_comments).any(|(_, is_closed)| !is_closed)
 }
 
@@ -42,7 +42,7 @@ fn has_verdict(result: &str, verdict: &str) -> bool {
 }
 
 /// `domain` is that of the `From` address, in lower case.
-pub(super) fn check_sender(
+pub(crate) fn check_sender(
     headers: &EmailHeaders,
     domain: &str,
     trusts_server: bool,

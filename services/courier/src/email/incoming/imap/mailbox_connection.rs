@@ -1,6 +1,6 @@
 //! Makes a connection of an administrator's request, and tries it. The desk stores the result.
 
-use crate::email::incoming::site_mailboxes::check_imap_login;
+use super::site_mailboxes::check_imap_login;
 use crate::email::mailboxes::{MailboxSecrets, SiteMailbox};
 use crate::email::oauth::EmailTokens;
 use crate::email::outgoing::check_smtp_login;
@@ -23,7 +23,7 @@ fn field_problem(field: &str, reason: impl ToString) -> ChannelProblem {
     (field.to_owned(), reason.to_string())
 }
 
-pub(super) async fn prepare_connection(
+pub(crate) async fn prepare_connection(
     context: &CourierContext,
     client: &OutboundClient,
     site: &SiteId,

@@ -16,11 +16,11 @@ const MAX_FIELD_BYTES: usize = 2_000;
 const KEPT_FIELDS: [&str; 8] =
     ["from", "reply-to", "to", "cc", "date", "message-id", "in-reply-to", "references"];
 
-pub(super) const FILES_LEFT_OUT_FIELD: &str = "x-frontdesk-files-left-out";
+pub(crate) const FILES_LEFT_OUT_FIELD: &str = "x-frontdesk-files-left-out";
 
 impl ParsedEmail {
     /// The original must not bring in a card number or a kind of file that the site keeps out.
-    pub(super) fn storable_original(&self, site: &SiteConfig) -> Option<Bytes> {
+    pub(crate) fn storable_original(&self, site: &SiteConfig) -> Option<Bytes> {
         // The files that the parser has left out may be of any kind.
         let is_allowed = self.files.iter().all(|file| site.privacy.accepts_file_name(&file.name))
             && (site.privacy.file_extensions.is_empty() || self.omissions.is_empty())
@@ -29,7 +29,7 @@ impl ParsedEmail {
     }
 
     /// The caller has masked card numbers in `subject` and `text`.
-    pub(super) fn to_kept_sources(
+    pub(crate) fn to_kept_sources(
         &self,
         site: &SiteConfig,
         subject: &str,

@@ -11,12 +11,12 @@ use frontdesk_desk_store::desk::DeskStoreError;
 use frontdesk_telemetry::LogLimit;
 
 /// Is broken while an email cannot be read. It may belong to any site.
-pub(super) fn stuck_emails_subject() -> HealthSubject {
+pub(crate) fn stuck_emails_subject() -> HealthSubject {
     HealthSubject { name: "stuck_emails".into(), ..HealthSubject::of_server(HealthKind::Mailbox) }
 }
 
 impl PostponedEmail {
-    pub(super) fn before_first_retry(uid: u32, cursor: MailboxCursor, now: Timestamp) -> Self {
+    pub(crate) fn before_first_retry(uid: u32, cursor: MailboxCursor, now: Timestamp) -> Self {
         Self {
             uid,
             site: None,
@@ -28,7 +28,7 @@ impl PostponedEmail {
 }
 
 /// Stores the time of the next attempt, or ends the attempts.
-pub(super) async fn postpone_email(
+pub(crate) async fn postpone_email(
     store: &CourierStore,
     mailbox: &str,
     unreadable: &HealthSubject,
@@ -81,7 +81,7 @@ async fn report_stuck_email(
     }
 }
 
-pub(super) async fn clear_health_unless_stuck(
+pub(crate) async fn clear_health_unless_stuck(
     store: &CourierStore,
     mailbox: &str,
     unreadable: &HealthSubject,
@@ -102,7 +102,7 @@ pub(super) async fn clear_health_unless_stuck(
 
 /// The UIDs of postponed emails mean nothing after a renumbering. This moves the cursor's time back
 /// before these emails, so that they count as new, and only then forgets them.
-pub(super) async fn rewind_to_postponed_emails(
+pub(crate) async fn rewind_to_postponed_emails(
     store: &CourierStore,
     mailbox: &str,
     cursor: MailboxCursor,

@@ -22,11 +22,11 @@ const BYTES_PER_NODE: usize = 32;
 const MAX_BRACKETS_IN_STYLE: usize = 32;
 
 /// An inline picture has the address `cid:N`, where N is its place among the email's files.
-pub(super) struct SafeHtml(String);
+pub(crate) struct SafeHtml(String);
 
 impl SafeHtml {
     /// `None` if the HTML has no formatting, or is too complex.
-    pub(super) fn sanitise(
+    pub(crate) fn sanitise(
         html: &str,
         content_ids: &[String],
         secrets: &mut ReturnedSecrets,
@@ -36,7 +36,7 @@ impl SafeHtml {
     }
 
     /// The HTML with the ids of its stored pictures, and these ids. `stored` lacks rejected files.
-    pub(super) fn link_pictures(
+    pub(crate) fn link_pictures(
         &self,
         files: &[NewFile],
         stored: &[AttachmentRecord],

@@ -20,24 +20,24 @@ const MIN_NON_LATIN_BYTES: usize = 4;
 /// For each alternative. Apple Email begins a new text after each file.
 const MAX_COMPARED_TEXTS: usize = 3;
 /// The limit for all texts of an email together, before quotations are cut.
-pub(super) const MAX_READ_TEXT_BYTES: usize = 512 * 1024;
+pub(crate) const MAX_READ_TEXT_BYTES: usize = 512 * 1024;
 
 /// A whole email, or one part of it.
-pub(super) struct MimePart<'a> {
+pub(crate) struct MimePart<'a> {
     /// Has no body. `None` if the part has no header.
-    pub(super) header: Option<Message<'a>>,
-    pub(super) body: &'a [u8],
+    pub(crate) header: Option<Message<'a>>,
+    pub(crate) body: &'a [u8],
     has_html_alternative: bool,
 }
 
 /// The parts that have content of their own, in their order.
 #[derive(Default)]
-pub(super) struct LeafParts<'a> {
-    pub(super) parts: Vec<MimePart<'a>>,
+pub(crate) struct LeafParts<'a> {
+    pub(crate) parts: Vec<MimePart<'a>>,
     /// The texts of the alternatives that are not shown.
-    pub(super) other_alternatives: Vec<MimePart<'a>>,
+    pub(crate) other_alternatives: Vec<MimePart<'a>>,
     /// Whether a bound has left parts unread.
-    pub(super) is_incomplete: bool,
+    pub(crate) is_incomplete: bool,
     visited_count: usize,
 }
 
@@ -77,7 +77,7 @@ fn decode_uuencoded(body: &[u8]) -> Option<Vec<u8>> {
 }
 
 impl<'a> MimePart<'a> {
-    pub(super) fn from_bytes(bytes: &'a [u8]) -> Self {
+    pub(crate) fn from_bytes(bytes: &'a [u8]) -> Self {
         let empty_line =
             lines_with_offsets(bytes).find(|(_, line)| matches!(*line, b"\n" | b"\r\n"));
         let (header, body) = bytes.split_at(empty_line.map_or(bytes.len(), |(at, l)| at + l.len()));
@@ -97,7 +97,7 @@ impl<'a> MimePart<'a> {
     }
 
     /// In lower case, such as `("text", "plain")`.
-    pub(super) fn media_type(&self) -> (&str, &str) {
+    pub(crate) fn media_type(&self) -> (&str, &str) {
         let declared = self.header.as_ref().and_then(|header| header.content_type());
         declared.map_or(("text", "plain"), |t| (t.ctype(), t.subtype().unwrap_or_default()))
     }
@@ -106,12 +106,12 @@ impl<'a> MimePart<'a> {
         self.header.as_ref()?.content_type()?.attribute(name)
     }
 
-    pub(super) fn file_name(&self) -> Option<&str> {
+    pub(crate) fn file_name(&self) -> Option<&str> {
         self.header.as_ref()?.attachment_name()
     }
 
     /// Whether the part belongs to the email's text and is no file.
-    pub(super) fn is_inline_text(&self) -> bool {
+    pub(crate) fn is_inline_text(&self) -> bool {
         let disposition = self.header.as_ref().and_then(|header| header.content_disposition());
         // A `multipart` without any part is shown as it is.
         matches!(self.media_type(), ("text", "plain" | "html") | ("multipart", _))
@@ -120,7 +120,7 @@ impl<'a> MimePart<'a> {
     }
 
     /// Such as the icons of a signature.
-    pub(super) fn is_inline_picture(&self) -> bool {
+    pub(crate) fn is_inline_picture(&self) -> bool {
         let Some(header) = &self.header else { return false };
         self.media_type().0 == "image"
             && header.content_id().is_some()
@@ -134,7 +134,7 @@ impl<'a> MimePart<'a> {
     }
 
     /// The bytes stay as they are if their encoding is unknown or broken.
-    pub(super) fn decode_bytes(&self) -> Cow<'a, [u8]> {
+    pub(crate) fn decode_bytes(&self) -> Cow<'a, [u8]> {
         let mut stream = MessageStream::new(self.body);
         let (end, decoded) = match self.transfer_encoding().as_str() {
             "base64" => stream.decode_base64_mime(b""),
@@ -148,7 +148,7 @@ impl<'a> MimePart<'a> {
     }
 
     /// Returns the text, and whether it was shortened. HTML becomes plain text.
-    pub(super) fn decode_text(&self) -> (String, bool) {
+    pub(crate) fn decode_text(&self) -> (String, bool) {
         let bytes = self.decode_bytes();
         let read = &bytes[..bytes.len().min(MAX_READ_TEXT_BYTES)];
         let text = self.decode_characters(read);
@@ -180,7 +180,7 @@ impl<'a> MimePart<'a> {
     }
 
     /// The email inside an opaque signature of S/MIME (RFC 8551). The signature is not checked.
-    pub(super) fn signed_content(&self) -> Option<Vec<u8>> {
+    pub(crate) fn signed_content(&self) -> Option<Vec<u8>> {
         const DATA_OID: &[u8] = b"\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x01";
         let bytes = self.media_type().1.ends_with("pkcs7-mime").then(|| self.decode_bytes())?;
         let at = bytes.windows(DATA_OID.len()).take(256).position(|window| window == DATA_OID)?;
@@ -231,7 +231,7 @@ impl<'a> MimePart<'a> {
 }
 
 impl<'a> LeafParts<'a> {
-    pub(super) fn from_email(bytes: &'a [u8]) -> Self {
+    pub(crate) fn from_email(bytes: &'a [u8]) -> Self {
         let mut leaves = Self::default();
         leaves.add_leaves(bytes, 0);
         leaves
@@ -239,7 +239,7 @@ impl<'a> LeafParts<'a> {
 
     /// All texts in their order, so that a plain one beside the HTML is not lost. `None` if the
     /// email has no HTML, or too much.
-    pub(super) fn join_as_html(&self) -> Option<String> {
+    pub(crate) fn join_as_html(&self) -> Option<String> {
         let is_html = |part: &MimePart<'_>| part.media_type().1 == "html";
         let mut texts = Vec::from_iter(self.parts.iter().chain(&self.other_alternatives));
         texts.retain(|part| part.is_inline_text() && (is_html(part) || !part.has_html_alternative));

@@ -27,7 +27,7 @@ const DELAY_PHRASES: [&str; 6] = [
 ];
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) enum EmailAuthor {
+pub(crate) enum EmailAuthor {
     #[default]
     Person,
     /// A ticket system, a newsletter or a notification. The staff reads it, and no rule answers it.
@@ -43,7 +43,7 @@ fn first_word(value: &str) -> String {
 }
 
 /// `from` is the sender's address in lower case, or empty.
-pub(super) fn classify_email_author(
+pub(crate) fn classify_email_author(
     headers: &EmailHeaders,
     from: &str,
     subject: &str,
@@ -87,7 +87,7 @@ pub(super) fn classify_email_author(
 }
 
 /// The verdict of SpamAssassin, Rspamd or Exchange. Any "yes" counts, because a sender can add a "no".
-pub(super) fn is_flagged_as_spam(headers: &EmailHeaders) -> bool {
+pub(crate) fn is_flagged_as_spam(headers: &EmailHeaders) -> bool {
     let says_yes =
         |value: &str| matches!(first_word(value).split([',', ' ']).next(), Some("yes" | "true"));
     let mut levels = headers.values_of("x-ms-exchange-organization-scl");
@@ -102,7 +102,7 @@ fn subject_prefix(subject: &str) -> String {
 
 /// The reason why a delivery has failed for good. `report` is the part `message/delivery-status`,
 /// and empty if the email has none. `None` for a delay or a success.
-pub(super) fn find_permanent_failure(report: &str, subject: &str, text: &str) -> Option<String> {
+pub(crate) fn find_permanent_failure(report: &str, subject: &str, text: &str) -> Option<String> {
     let unfolded = report.replace("\r\n", "\n").replace("\n ", " ").replace("\n\t", " ");
     let fields: EmailHeaders = unfolded.lines().filter_map(|line| line.split_once(':')).collect();
     // The returned email may speak of a delay too.

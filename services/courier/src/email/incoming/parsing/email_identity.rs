@@ -9,14 +9,14 @@ use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::visitor_ids::derive_visitor_id;
 
 /// Includes the sender, so that nobody can suppress an email by using its Message-ID first.
-pub(super) fn email_id_of_sender(from: &str, passed_dmarc: bool, message_id: &[u8]) -> ClientMsgId {
+pub(crate) fn email_id_of_sender(from: &str, passed_dmarc: bool, message_id: &[u8]) -> ClientMsgId {
     let kind = if passed_dmarc { "auth" } else { "mail" };
     hashed_message_id(kind, &[from.as_bytes(), message_id])
 }
 
 /// The key of the conversation in which this sender continues another. It equals the id of no
 /// email, because `link` is no address.
-pub(super) fn link_id_of_sender(from: &str, claimed: ConversationId) -> ClientMsgId {
+pub(crate) fn link_id_of_sender(from: &str, claimed: ConversationId) -> ClientMsgId {
     hashed_message_id("mail", &[b"link", from.as_bytes(), claimed.as_bytes()])
 }
 
@@ -28,7 +28,7 @@ impl ParsedEmail {
 
     /// A verified sender's address. Each way to claim that address has another key, so a claimant
     /// shares no record, thread or Message-ID with its owner.
-    pub(super) fn sender_key(&self) -> String {
+    pub(crate) fn sender_key(&self) -> String {
         match self.sender_address() {
             CustomerAddress::Verified(verified) => verified.as_str().to_owned(),
             claimed @ CustomerAddress::Claimed(_) => {
@@ -40,14 +40,14 @@ impl ParsedEmail {
     }
 
     /// Like `EmailSender::visitor`, but names the first owner of an address.
-    pub(super) fn sender_visitor_id(&self, site: &SiteId) -> VisitorId {
+    pub(crate) fn sender_visitor_id(&self, site: &SiteId) -> VisitorId {
         match self.sender_address().verified() {
             Some(verified) => verified.visitor_id(site),
             None => derive_visitor_id(&format!("claimant\n{site}\n{}", self.sender_key())),
         }
     }
 
-    pub(super) fn email_id(&self) -> ClientMsgId {
+    pub(crate) fn email_id(&self) -> ClientMsgId {
         if let Some(id) = &self.restored_id {
             return id.clone();
         }
@@ -60,7 +60,7 @@ impl ParsedEmail {
     }
 
     /// The sender's later emails find this one's conversation by it.
-    pub(super) fn citation_key(&self) -> Option<ClientMsgId> {
+    pub(crate) fn citation_key(&self) -> Option<ClientMsgId> {
         (!self.message_id.is_empty()).then(|| self.id_for(self.message_id.as_bytes()))
     }
 

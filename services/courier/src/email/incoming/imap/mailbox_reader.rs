@@ -4,12 +4,12 @@
 
 use super::imap_account::ImapAccount;
 use super::imap_connection::{ImapConnection, ImapError};
-use super::parsed_email::MailboxArrival;
 use super::postponed_emails::{
     clear_health_unless_stuck, postpone_email, rewind_to_postponed_emails, stuck_emails_subject,
 };
-use super::receive_error::ReceiveError;
-use super::receiver_state::EmailReceiver;
+use crate::email::incoming::parsing::parsed_email::MailboxArrival;
+use crate::email::incoming::receive_error::ReceiveError;
+use crate::email::incoming::receiver_state::EmailReceiver;
 use crate::email::received::store::PostponedEmail;
 use crate::files::FileNeed;
 use frontdesk_core::health_kind::HealthKind;
@@ -69,7 +69,7 @@ struct EmailAttempts {
     outages: u32,
 }
 
-pub(super) struct MailboxReader<'a> {
+pub(crate) struct MailboxReader<'a> {
     receiver: &'a EmailReceiver,
     account: &'a ImapAccount,
     read_at: &'a Mutex<Option<Timestamp>>,
@@ -83,11 +83,11 @@ pub(super) struct MailboxReader<'a> {
     has_raised_alarm: bool,
 }
 
-pub(super) fn mailbox_subject() -> HealthSubject {
+pub(crate) fn mailbox_subject() -> HealthSubject {
     HealthSubject::of_server(HealthKind::Mailbox)
 }
 
-pub(super) fn report_mailbox_away_time(time: Duration) {
+pub(crate) fn report_mailbox_away_time(time: Duration) {
     metric_catalog::COURIER_MAILBOX_AWAY_SECONDS.set(time.as_secs_f64());
 }
 
@@ -106,7 +106,7 @@ fn log_rejected_email(uid: u32, reason: &dyn Display) {
 }
 
 impl<'a> MailboxReader<'a> {
-    pub(super) fn new(
+    pub(crate) fn new(
         receiver: &'a EmailReceiver,
         account: &'a ImapAccount,
         read_at: &'a Mutex<Option<Timestamp>>,
@@ -131,7 +131,7 @@ impl<'a> MailboxReader<'a> {
     }
 
     /// Runs until it is dropped, which is safe at any point.
-    pub(super) async fn keep_reading(mut self) {
+    pub(crate) async fn keep_reading(mut self) {
         let mut failures = 0_u32;
         loop {
             let connected_at = Instant::now();

@@ -19,18 +19,18 @@ const SIGNED_NAME_BYTES: usize = 49;
 const MAC_BYTES: usize = 16;
 
 #[derive(Default)]
-pub(super) struct ReturnedSecrets {
-    pub(super) link_hashes: BTreeSet<[u8; 32]>,
+pub(crate) struct ReturnedSecrets {
+    pub(crate) link_hashes: BTreeSet<[u8; 32]>,
 }
 
 impl ReturnedSecrets {
-    pub(super) fn blank_text(&mut self, text: &str) -> String {
+    pub(crate) fn blank_text(&mut self, text: &str) -> String {
         let mut bytes = text.as_bytes().to_vec();
         self.blank_bytes(&mut bytes);
         String::from_utf8_lossy(&bytes).into_owned()
     }
 
-    pub(super) fn blank_bytes(&mut self, bytes: &mut [u8]) {
+    pub(crate) fn blank_bytes(&mut self, bytes: &mut [u8]) {
         for at in 0..bytes.len() {
             match bytes[at..] {
                 [b'@', ..] | [b'%', b'4', b'0', ..] => blank_signed_name(&mut bytes[..at]),

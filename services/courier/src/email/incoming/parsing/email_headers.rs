@@ -2,7 +2,7 @@
 
 /// From the top, with names in lower case and undecoded values.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct EmailHeaders(Vec<(String, String)>);
+pub(crate) struct EmailHeaders(Vec<(String, String)>);
 
 impl<'a> FromIterator<(&'a str, &'a str)> for EmailHeaders {
     fn from_iter<I: IntoIterator<Item = (&'a str, &'a str)>>(fields: I) -> Self {
@@ -14,7 +14,7 @@ impl<'a> FromIterator<(&'a str, &'a str)> for EmailHeaders {
 
 impl EmailHeaders {
     /// `name` must be in lower case.
-    pub(super) fn values_of<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+    pub(crate) fn values_of<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
         self.0.iter().filter(move |(field, _)| field == name).map(|(_, value)| value.as_str())
     }
 }

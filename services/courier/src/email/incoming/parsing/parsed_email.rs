@@ -33,7 +33,7 @@ const MAX_ICON_BYTES: usize = 16 * 1024;
 /// Why a message has less than its email.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
-pub(super) enum EmailOmission {
+pub(crate) enum EmailOmission {
     TextShortened,
     /// Only the beginning of the email was read.
     TooLarge,
@@ -44,64 +44,64 @@ pub(super) enum EmailOmission {
 }
 
 /// How an email has come into a site's own mailbox.
-pub(super) struct MailboxArrival {
-    pub(super) address: EmailAddress,
+pub(crate) struct MailboxArrival {
+    pub(crate) address: EmailAddress,
     /// Its time of arrival, if that was before the mailbox was connected.
-    pub(super) backlog_time: Option<Timestamp>,
+    pub(crate) backlog_time: Option<Timestamp>,
 }
 
 #[derive(Default)]
-pub(super) struct ParsedEmail {
-    pub(super) arrival: Option<MailboxArrival>,
-    pub(super) headers: EmailHeaders,
-    pub(super) author: EmailAuthor,
+pub(crate) struct ParsedEmail {
+    pub(crate) arrival: Option<MailboxArrival>,
+    pub(crate) headers: EmailHeaders,
+    pub(crate) author: EmailAuthor,
     /// The address to which an answer can go.
-    pub(super) from: Option<EmailAddress>,
-    pub(super) sender_name: String,
+    pub(crate) from: Option<EmailAddress>,
+    pub(crate) sender_name: String,
     /// The evidence for `from`, once `identify_sender` has run.
-    pub(super) check: SenderCheck,
+    pub(crate) check: SenderCheck,
     /// A mail server may have checked another one than `from`.
-    pub(super) has_ambiguous_sender: bool,
+    pub(crate) has_ambiguous_sender: bool,
     /// With its name.
-    pub(super) reply_to: Option<(EmailAddress, String)>,
+    pub(crate) reply_to: Option<(EmailAddress, String)>,
     /// The address in From, after `reply_to` has taken the place of `from`. May be `<>`.
-    pub(super) sent_by: Option<String>,
-    pub(super) sent_at: Option<Timestamp>,
+    pub(crate) sent_by: Option<String>,
+    pub(crate) sent_at: Option<Timestamp>,
     /// From To and Cc.
-    pub(super) named_recipients: Vec<EmailAddress>,
+    pub(crate) named_recipients: Vec<EmailAddress>,
     /// From To, Cc, Delivered-To and X-Original-To, in this order.
-    pub(super) recipients: Vec<EmailAddress>,
-    pub(super) subject: String,
-    pub(super) language: String,
+    pub(crate) recipients: Vec<EmailAddress>,
+    pub(crate) subject: String,
+    pub(crate) language: String,
     /// Empty if it is missing or not fit for a header.
-    pub(super) message_id: String,
+    pub(crate) message_id: String,
     /// The same for each delivery of this email, also without a Message-ID.
-    pub(super) content_hash: [u8; 32],
+    pub(crate) content_hash: [u8; 32],
     /// The Message-IDs of the emails that this one answers or returns, the nearest first.
-    pub(super) references: Vec<String>,
-    pub(super) whole_text: String,
+    pub(crate) references: Vec<String>,
+    pub(crate) whole_text: String,
     /// Without quoted history and signature.
-    pub(super) reply_text: String,
+    pub(crate) reply_text: String,
     /// The rest of `whole_text`.
-    pub(super) folded_text: String,
-    pub(super) original: Bytes,
-    pub(super) html: Option<SafeHtml>,
+    pub(crate) folded_text: String,
+    pub(crate) original: Bytes,
+    pub(crate) html: Option<SafeHtml>,
     /// They are overwritten in all texts, in the files and in the original.
-    pub(super) secrets: ReturnedSecrets,
+    pub(crate) secrets: ReturnedSecrets,
     /// Also in an alternative that is not shown.
-    pub(super) has_card_number: bool,
-    pub(super) files: Vec<NewFile>,
+    pub(crate) has_card_number: bool,
+    pub(crate) files: Vec<NewFile>,
     /// One for each file. Empty if it has none.
-    pub(super) content_ids: Vec<String>,
-    pub(super) omissions: BTreeSet<EmailOmission>,
+    pub(crate) content_ids: Vec<String>,
+    pub(crate) omissions: BTreeSet<EmailOmission>,
     /// Its id among the filtered emails, if an agent restores it.
-    pub(super) restored_id: Option<ClientMsgId>,
+    pub(crate) restored_id: Option<ClientMsgId>,
     /// The reason in a permanent bounce.
-    pub(super) delivery_failure: Option<String>,
+    pub(crate) delivery_failure: Option<String>,
 }
 
 /// `None` if the bytes do not begin with a header.
-pub(super) fn parse_email(raw: &RawEmail) -> Option<ParsedEmail> {
+pub(crate) fn parse_email(raw: &RawEmail) -> Option<ParsedEmail> {
     let root = MimePart::from_bytes(&raw.bytes);
     let mut email = read_header(root.header.as_ref()?);
     let signed_content = root.signed_content();
@@ -207,7 +207,7 @@ fn read_header(header: &Message<'_>) -> ParsedEmail {
 
 impl ParsedEmail {
     /// Stands for the recipient if the site is only in Bcc, or has an alias that it does not list.
-    pub(super) fn own_mailbox(&self) -> Option<&EmailAddress> {
+    pub(crate) fn own_mailbox(&self) -> Option<&EmailAddress> {
         self.arrival.as_ref().map(|arrival| &arrival.address)
     }
 

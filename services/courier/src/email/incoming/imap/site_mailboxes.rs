@@ -4,7 +4,7 @@
 use super::imap_account::ImapAccount;
 use super::imap_connection::{ImapConnection, OPEN_FOLDER, SIGN_IN};
 use super::mailbox_reader::MailboxReader;
-use super::receiver_state::EmailReceiver;
+use crate::email::incoming::receiver_state::EmailReceiver;
 use crate::email::mailboxes::SiteMailbox;
 use crate::email::mailboxes::round_trip::test_entries_of;
 use frontdesk_core::email_address::EmailAddress;
@@ -25,13 +25,13 @@ use tokio::sync::watch;
 /// Servers delay their answer to a wrong password by up to 17 seconds.
 const LOGIN_CHECK_DEADLINE: Duration = Duration::from_secs(20);
 
-pub(super) struct SiteMailboxReaders<'a> {
-    pub(super) receiver: &'a EmailReceiver,
-    pub(super) client: &'a OutboundClient,
+pub(crate) struct SiteMailboxReaders<'a> {
+    pub(crate) receiver: &'a EmailReceiver,
+    pub(crate) client: &'a OutboundClient,
 }
 
 impl SiteMailboxReaders<'_> {
-    pub(super) async fn read_site_mailboxes(&self, mut config: watch::Receiver<Arc<SiteConfig>>) {
+    pub(crate) async fn read_site_mailboxes(&self, mut config: watch::Receiver<Arc<SiteConfig>>) {
         let mut running = HashSet::new();
         let mut readers = FuturesUnordered::new();
         loop {
@@ -113,7 +113,7 @@ impl SiteMailboxReaders<'_> {
 }
 
 /// A problem names the field of the request that it most likely concerns.
-pub(super) async fn check_imap_login(
+pub(crate) async fn check_imap_login(
     mailbox: &SiteMailbox,
     login_field: &str,
 ) -> Result<(), ChannelProblem> {

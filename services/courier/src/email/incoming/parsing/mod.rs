@@ -1,0 +1,14 @@
+//! Reads the bytes of an email, and says what follows from them alone: its text and files, its
+//! author and its ids. Nothing here reads a conversation or stores anything.
+
+pub(super) mod automatic_email;
+mod email_headers;
+pub(super) mod email_identity;
+pub(super) mod kept_sources;
+mod mime_parts;
+pub(super) mod parsed_email;
+mod returned_secrets;
+mod safe_html;
+pub(super) mod sender_check;
+#[cfg(test)]
+mod tests;
