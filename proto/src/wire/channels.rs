@@ -6,22 +6,11 @@ use super::people::verification_to_proto;
 use super::{Wire as _, read_field};
 use crate::v1;
 use frontdesk_core::conversation::{
-    MessageDelivery, MessageOrigin, QUOTED_SEQ_KEY, REFERRAL_KEYS, Recipients, SenderCheck,
+    EmailFacts, MessageDelivery, MessageOrigin, Recipients, SenderCheck,
 };
 
-const REFERRAL_SOURCES: [(&str, v1::ReferralSource); 3] = [
-    ("product", v1::ReferralSource::Product),
-    ("ad", v1::ReferralSource::Ad),
-    ("link", v1::ReferralSource::Link),
-];
-
 pub(crate) fn origin_to_proto(origin: &MessageOrigin) -> v1::MessageOrigin {
-    let mut facts = origin.data.clone();
-    let mut take_fact = |key: &str| facts.remove(key).as_deref().unwrap_or_default().to_owned();
-    let quoted_seq = take_fact(QUOTED_SEQ_KEY).parse().ok();
-    let [kind, id, title, url] = REFERRAL_KEYS.map(take_fact);
-    let source = REFERRAL_SOURCES.into_iter().find(|(name, _)| *name == kind);
-
+    let has_email_facts = origin.email != EmailFacts::default();
     v1::MessageOrigin {
         channel: origin.channel.to_string(),
         external_id: origin.external_id.to_string(),
@@ -29,7 +18,9 @@ pub(crate) fn origin_to_proto(origin: &MessageOrigin) -> v1::MessageOrigin {
         sender_check: origin.sender_check.to_proto().into(),
         verification: verification_to_proto(origin.sender_address().and_then(|a| a.verification())),
         may_be_robot: origin.may_be_robot,
-        data: facts.to_wire(),
+        email: has_email_facts.then(|| origin.email.to_wire()),
+        omissions: origin.omissions.to_wire(),
+        edited_external_id: origin.edited_external_id.to_wire(),
         is_from_machine: origin.is_from_machine,
         is_restored: origin.is_restored,
         folds_new_words: origin.folds_new_words,
@@ -40,37 +31,24 @@ pub(crate) fn origin_to_proto(origin: &MessageOrigin) -> v1::MessageOrigin {
         button: origin.button.to_wire(),
         late_files: origin.late_files.to_wire(),
         files_of_seq: origin.files_of_seq.to_wire(),
-        quoted_seq,
-        referral: source.map(|(_, source)| v1::MessageReferral {
-            source: source.into(),
-            id,
-            title,
-            url,
-        }),
+        quoted_seq: origin.quoted_seq.to_wire(),
+        referral: origin.referral.to_wire(),
     }
 }
 
-pub(crate) fn origin_from_proto(
-    mut origin: v1::MessageOrigin,
-) -> Result<MessageOrigin, ConvertError> {
-    origin.data.extend(origin.quoted_seq.map(|seq| (QUOTED_SEQ_KEY.to_owned(), seq.to_string())));
-    if let Some(referral) = origin.referral.take()
-        && let Some((kind, _)) =
-            REFERRAL_SOURCES.into_iter().find(|(_, source)| *source == referral.source())
-    {
-        let values = [kind.to_owned(), referral.id, referral.title, referral.url];
-        let facts = REFERRAL_KEYS.map(String::from).into_iter().zip(values);
-        origin.data.extend(facts.filter(|(_, value)| !value.is_empty()));
-    }
-
+pub(crate) fn origin_from_proto(origin: v1::MessageOrigin) -> Result<MessageOrigin, ConvertError> {
+    let sender_check = SenderCheck::from_proto(origin.sender_check());
     Ok(MessageOrigin {
-        sender_check: SenderCheck::from_proto(origin.sender_check())
-            .unwrap_or(SenderCheck::Claimed),
+        sender_check: sender_check.unwrap_or(SenderCheck::Claimed),
         channel: origin.channel.into(),
         external_id: origin.external_id.into(),
         sender: origin.sender.into(),
         may_be_robot: origin.may_be_robot,
-        data: origin.data.into_iter().map(|(key, value)| (key.into(), value.into())).collect(),
+        email: read_field(origin.email.unwrap_or_default(), "origin.email")?,
+        omissions: read_field(origin.omissions, "origin.omissions")?,
+        edited_external_id: read_field(origin.edited_external_id, "origin.edited_external_id")?,
+        quoted_seq: read_field(origin.quoted_seq, "origin.quoted_seq")?,
+        referral: read_field(origin.referral, "origin.referral")?,
         is_from_machine: origin.is_from_machine,
         is_restored: origin.is_restored,
         folds_new_words: origin.folds_new_words,

@@ -56,7 +56,6 @@ impl TestChats {
             sender: from.into(),
             sender_check,
             may_be_robot: false,
-            data: Default::default(),
             ..Default::default()
         };
         let email = ReceivedMessage {

@@ -3,7 +3,7 @@
 use super::{ADA, SUPPORT, Supervisor, compose_email};
 use crate::server::features::is_in_data_folder;
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::{SenderCheck, StartConversation};
+use frontdesk_proto::v1::{MessageOmission, SenderCheck, StartConversation};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{new_message, new_uuid};
@@ -71,7 +71,7 @@ async fn only_its_sender_continues_a_conversation() {
     assert_eq!(state.email_address, ADA);
     let origin = supervisor.read_messages(&id).await.remove(0).origin.expect("it came by mail");
     assert_eq!(
-        (origin.sender_check(), &*origin.data["subject"]),
+        (origin.sender_check(), &*origin.email.as_ref().expect("it came by mail").subject),
         (SenderCheck::Unverified, "Order 7")
     );
 
@@ -211,16 +211,16 @@ async fn hostile_emails_are_shortened_or_rejected_with_a_reason() {
         format!("Content-Type: text/html; charset=x-none\r\n\r\n<p>\0{}", "ä".repeat(20_000));
     let mut messages = Vec::new();
     for (parts, omission) in [
-        (vec!["\r\nTwo files", &small, &large], "files_rejected"),
-        (vec!["\r\nA film", &huge], "too_large"),
-        (vec!["\r\nword"; 10_000], "too_complex"),
-        (vec![&*long], "text_shortened"),
+        (vec!["\r\nTwo files", &small, &large], MessageOmission::FilesRejected),
+        (vec!["\r\nA film", &huge], MessageOmission::TooLarge),
+        (vec!["\r\nword"; 10_000], MessageOmission::TooComplex),
+        (vec![&*long], MessageOmission::TextShortened),
     ] {
-        let email = email_with_parts(&format!("{omission}@x"), &parts);
+        let email = email_with_parts(&format!("{omission:?}@x"), &parts);
         let id = poster.expect_outcome("started", &email).await;
         let message = supervisor.read_messages(&id).await.remove(0);
         let origin = message.origin.as_ref().expect("it came by mail");
-        assert_eq!(origin.data["omissions"], omission);
+        assert_eq!(Vec::from_iter(origin.omissions()), [omission]);
         messages.push(message);
     }
     let [stored] = &messages[0].attachments[..] else { panic!("expected one file") };

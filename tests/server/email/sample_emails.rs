@@ -82,8 +82,9 @@ async fn first_emails_keep_their_customer_and_their_text() {
         assert_eq!(state.email_address, format!("{mailbox}@example.com"));
         assert_eq!(state.visitor.expect("there is no visitor").name, name);
         let origin = message.origin.expect("it came by mail");
-        assert!(!origin.may_be_robot && !origin.data["subject"].contains('\u{fffd}'), "{origin:?}");
-        let original = supervisor.caller.download_file(&origin.data["original"]).await;
+        let facts = origin.email.as_ref().expect("it came by mail");
+        assert!(!origin.may_be_robot && !facts.subject.contains('\u{fffd}'), "{origin:?}");
+        let original = supervisor.caller.download_file(&facts.original_id).await;
         assert_eq!(original.body, read_sample(sample));
     }
     let id = poster.post_sample("started", "icons-push-out-the-file").await;
@@ -112,15 +113,16 @@ async fn history_is_folded_and_only_a_colleague_in_cc_joins() {
     let office = "I am her colleague. Please send the new lamp to our office.";
     for (sample, text, fact, words) in [
         ("reply-from-cc", office, "colleague", "Ivo Brandt"),
-        ("answers-inside-outlook-quote", "My answers are below.", "folded", "A new lamp."),
-        ("forward-in-reply-quoted", "The carrier admits it, see here.", "folded", "55812"),
-        ("own-quotation-at-the-end", "Your return page shows this message", "folded", "R-17"),
-        ("wrapped-attribution", "Danke, das passt.", "folded", "schrieb am"),
+        ("answers-inside-outlook-quote", "My answers are below.", "foldedText", "A new lamp."),
+        ("forward-in-reply-quoted", "The carrier admits it, see here.", "foldedText", "55812"),
+        ("own-quotation-at-the-end", "Your return page shows this message", "foldedText", "R-17"),
+        ("wrapped-attribution", "Danke, das passt.", "foldedText", "schrieb am"),
     ] {
         assert_eq!(poster.post_sample("continued", sample).await, id);
         let message = supervisor.read_messages(&id).await.pop().expect("there is no message");
         assert_eq!(message.text, text);
-        assert!(message.origin.expect("it came by mail").data[fact].contains(words), "{sample}");
+        let facts = json!(message.origin.expect("it came by mail").email);
+        assert!(facts[fact].as_str().is_some_and(|text| text.contains(words)), "{sample}");
     }
 
     let ivo = "ivo.brandt@example.com";

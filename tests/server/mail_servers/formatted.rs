@@ -19,14 +19,14 @@ async fn html_has_no_card_number_and_is_removed_with_its_message() {
         let email = compose_email("a@b.example", message_id, "Content-Type: text/html\n", html);
         let id = poster.expect_outcome("started", &email).await;
         let origin = supervisor.read_messages(&id).await.remove(0).origin;
-        (id, origin.expect("it came by email").data)
+        (id, origin.and_then(|origin| origin.email).expect("it came by email"))
     };
 
     let (_, facts) = post("card@x", "<table><td>4242<td>4242<td>4242<td><b>4242").await;
-    assert!(!facts.contains_key("html"));
+    assert_eq!(facts.html_id, "");
 
     let (id, facts) = post("bold@x", "<b onclick=a()>My secret wish</b>").await;
-    let file = supervisor.caller.download_file(&facts["html"]).await;
+    let file = supervisor.caller.download_file(&facts.html_id).await;
     assert_eq!(String::from_utf8_lossy(&file.body).trim(), "<b>My secret wish</b>");
 
     supervisor.caller.call_json("RemoveMessage", json!({ "conversationId": id, "seq": 2 })).await;

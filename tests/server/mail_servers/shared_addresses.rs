@@ -328,7 +328,8 @@ async fn customer_gets_no_foreign_original_and_no_unsent_upload() {
     let request = json!({ "customerId": format!("email={ADA}"), "includeNotes": true });
     let export = server.run_ctl(&["call", "ExportCustomer", &request.to_string()]);
 
-    assert_eq!(portal.download_file(&origin.data["original"]).await.status, 404);
+    let original = origin.email.expect("it came by email").original_id;
+    assert_eq!(portal.download_file(&original).await.status, 404);
     assert_eq!(["original.eml", "mistake.txt"].map(|name| export.matches(name).count()), [1, 0]);
 }
 

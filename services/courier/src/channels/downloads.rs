@@ -9,7 +9,8 @@ use super::{
 use crate::conversations::{hashed_message_id, visitor_origin};
 use crate::files::{FileIntake, FileNeed, NewFile, StoredFiles};
 use frontdesk_core::conversation::{
-    Command, LateFile, MAX_ATTACHMENTS, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
+    Command, LateFile, MAX_ATTACHMENTS, MAX_TEXT_BYTES, MessageOmission, MessageOrigin,
+    ReceivedMessage,
 };
 use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::ids::{ClientMsgId, VisitorId};
@@ -56,9 +57,10 @@ impl Downloads {
             text = unsupported_text("empty");
         }
         if text.len() > MAX_TEXT_BYTES {
-            origin.data.insert("omissions".into(), "text_shortened".into());
-        } else if !self.rejections.is_empty() {
-            origin.data.insert("omissions".into(), "files_rejected".into());
+            origin.omissions.insert(MessageOmission::TextShortened);
+        }
+        if !self.rejections.is_empty() {
+            origin.omissions.insert(MessageOmission::FilesRejected);
         }
         origin.late_files = Vec::from_iter(
             self.late.iter().cloned().map(|PlatformFile { reference, name, size }| LateFile {
@@ -210,7 +212,7 @@ impl Channel {
             }
 
             let origin =
-                MessageOrigin { files_of_seq: Some(event.seq), ..origin.reduced_to(&["kind"]) };
+                MessageOrigin { files_of_seq: Some(event.seq), ..origin.without_content() };
             let mut received = downloads.to_message(id, "", origin);
             received.company = self.context.find_company_facts(&self.site, visitor, None).await?;
             let command = Command::ReceiveMessage(received.into());

@@ -1,14 +1,14 @@
 //! Stores the messages that a platform has sent, and removes those that were taken back. Each step
 //! is safe to repeat.
 
+use super::IncomingMessage;
 use super::channel::Channel;
 use super::store::SenderThread;
-use super::{IncomingMessage, Referral};
 use crate::conversations::{Arrival, hash_fields, hashed_message_id, visitor_origin};
 use frontdesk_core::conversation::{
     Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_EMAIL_BYTES,
-    MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, MessageSource, PressedButton,
-    QUOTED_SEQ_KEY, REFERRAL_KEYS, ReceivedMessage, StaffOpening, StartRequest,
+    MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, MessageReferral, MessageSource,
+    PressedButton, ReceivedMessage, StaffOpening, StartRequest,
 };
 use frontdesk_core::files::file_name::changes_text_direction;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
@@ -45,11 +45,13 @@ pub(super) fn check_id(id: &str, max_bytes: usize) -> Result<(), ApiError> {
         .ok_or_else(|| ApiError::InvalidArgument("an id is empty or too long".into()))
 }
 
-fn describe_referral(referral: &Referral) -> Vec<(Arc<str>, Arc<str>)> {
-    let Referral { kind, id, title, url } = referral;
-    let values = [<&str>::from(*kind), id.as_str(), title.as_str(), url.as_str()];
-    let known = REFERRAL_KEYS.into_iter().zip(values).filter(|(_, value)| !value.is_empty());
-    known.map(|(key, value)| (key.into(), clean_line(value, MAX_REFERRAL_CHARS).into())).collect()
+fn clean_referral(referral: &MessageReferral) -> MessageReferral {
+    MessageReferral {
+        source: referral.source,
+        id: clean_line(&referral.id, MAX_REFERRAL_CHARS),
+        title: clean_line(&referral.title, MAX_REFERRAL_CHARS),
+        url: clean_line(&referral.url, MAX_REFERRAL_CHARS),
+    }
 }
 
 /// A quotation stores no words, so that they go when their message is removed.
@@ -162,7 +164,7 @@ impl Channel {
         } else if !message.quoted_id.is_empty() {
             let history = self.read_latest_history(thread.conversation).await?;
             let seq = find_quoted_seq(&history, &message.quoted_id).unwrap_or(Seq::ZERO);
-            origin.data.insert(QUOTED_SEQ_KEY.into(), seq.to_string().into());
+            origin.quoted_seq = Some(seq);
         }
 
         let name =
@@ -190,7 +192,7 @@ impl Channel {
 
         // The removal may have come during the download.
         if !message.files.is_empty() && self.is_taken_back(&message).await? {
-            self.remove_message(&message.sender, &message.id).await?;
+            self.remove_message(&message.sender, message.original_id()).await?;
         }
         Ok(())
     }
@@ -207,13 +209,13 @@ impl Channel {
 
     fn describe_origin(&self, message: &IncomingMessage) -> MessageOrigin {
         let limits = self.adapter.limits(&self.setup());
-        let referral = message.referral.as_deref().into_iter().flat_map(describe_referral);
         MessageOrigin {
             channel: self.config.name.as_str().into(),
             external_id: message.id.as_str().into(),
             sender: message.sender.as_str().into(),
             sender_check: self.sender_check(),
-            data: referral.chain([("kind".into(), self.config.kind.as_str().into())]).collect(),
+            edited_external_id: message.edited_id.as_deref().map(Arc::from),
+            referral: message.referral.as_deref().map(clean_referral).map(Box::new),
             platform_time: message.sent_at,
             reply_window: limits.window_for_people.or(limits.window),
             ..Default::default()
@@ -294,14 +296,12 @@ impl Channel {
             .map(drop)
     }
 
-    /// The same for a message and its edits.
-    fn removal_id(&self, customer: &str, id: &str) -> String {
-        let original = id.split(":edit:").next().unwrap_or(id);
+    fn removal_id(&self, customer: &str, original: &str) -> String {
         hash_fields(&[self.config.name.as_bytes(), customer.as_bytes(), original.as_bytes()])
     }
 
     async fn is_taken_back(&self, message: &IncomingMessage) -> Result<bool, ApiError> {
-        let removal = self.removal_id(&message.sender, &message.id);
+        let removal = self.removal_id(&message.sender, message.original_id());
         self.context.store.has_channel_removal(&self.site.id, removal).await
     }
 
@@ -315,7 +315,9 @@ impl Channel {
         for conversation in thread.earlier.into_iter().chain([thread.conversation]) {
             let history = self.read_history(conversation, Seq::ZERO).await?;
             let mut found = Vec::from_iter(history.received_messages());
-            found.retain(|(_, origin)| self.removal_id(customer, &origin.external_id) == removal);
+            found.retain(|(_, origin)| {
+                **origin.edited_external_id.as_ref().unwrap_or(&origin.external_id) == *id
+            });
             let echo = history.find_event(&hashed_message_id("echo", &[id.as_bytes()]));
             let messages: Vec<_> = found.into_iter().map(|(event, _)| event).chain(echo).collect();
             for message in messages {

@@ -1,6 +1,7 @@
 //! The things that come from a platform and go to it, in the same form for every messenger.
 
 use bytes::Bytes;
+use frontdesk_core::conversation::MessageReferral;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::channels::OptChoice;
 use serde::{Deserialize, Serialize};
@@ -51,8 +52,11 @@ pub(crate) enum ChannelItem {
 pub(crate) struct IncomingMessage {
     /// The platform's id of the customer. Answers go to exactly this address.
     pub(crate) sender: String,
-    /// Unique for this sender. An edit has the id `ORIGINAL:edit:ANYTHING`.
+    /// Unique for this sender, also for each edit.
     pub(crate) id: String,
+    /// If this is an edit: the `id` of the message that it replaces.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) edited_id: Option<String>,
     /// By the platform's clock. The reply window begins then.
     pub(crate) sent_at: Option<Timestamp>,
     pub(crate) name: String,
@@ -65,30 +69,17 @@ pub(crate) struct IncomingMessage {
     pub(crate) files: Vec<PlatformFile>,
     /// The platform's id of the message that this one quotes, or reacts to.
     pub(crate) quoted_id: String,
-    pub(crate) referral: Option<Box<Referral>>,
+    pub(crate) referral: Option<Box<MessageReferral>>,
     /// Set if the platform knows the text as a keyword. An account can add its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) keyword: Option<OptChoice>,
 }
 
-/// The product or advertisement from which a customer writes.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Referral {
-    pub(crate) kind: ReferralKind,
-    /// Each of these may be empty.
-    pub(crate) id: String,
-    pub(crate) title: String,
-    pub(crate) url: String,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
-#[serde(rename_all = "snake_case")]
-#[strum(serialize_all = "snake_case")]
-pub(crate) enum ReferralKind {
-    Product,
-    Ad,
-    /// A post, or a link that opens the chat.
-    Link,
+impl IncomingMessage {
+    /// The same for a message and its edits, because the customer takes them back together.
+    pub(crate) fn original_id(&self) -> &str {
+        self.edited_id.as_deref().unwrap_or(&self.id)
+    }
 }
 
 /// The text for a message of a kind that an adapter cannot read.

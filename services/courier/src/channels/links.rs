@@ -6,7 +6,6 @@ use crate::CourierContext;
 use crate::conversations::{hashed_message_id, record_activity};
 use crate::follow::EventBatch;
 use frontdesk_core::addresses::{ClaimedAddress, EMAIL_CHANNEL};
-use frontdesk_core::conversation::email_facts::{COLLEAGUE, SUBJECT};
 use frontdesk_core::conversation::{
     Activity, Command, CommandOutcome, ConversationSummary, Disclosure, EventBody, SenderCheck,
 };
@@ -199,9 +198,9 @@ pub(crate) async fn use_received_codes(
         // After a redirection, the sender may be another person than the visitor.
         let is_from_visitor = origin.sender_check == SenderCheck::Verified
             && !batch.summary.reader_history.was_redirected
-            && !origin.data.contains_key(COLLEAGUE)
+            && origin.email.colleague.is_none()
             && !origin.is_from_machine;
-        let used = match find_own_code(origin.fact(SUBJECT), text) {
+        let used = match find_own_code(&origin.email.subject, text) {
             Some(code) if is_from_visitor => {
                 use_customer_code(context, &batch.site.id, code, visitor).await
             }

@@ -2,7 +2,6 @@
 
 use crate::CourierContext;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::conversation::email_facts::{FOLDED, SUBJECT};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::principal::{Audience, ParticipantKind, Principal};
@@ -191,8 +190,10 @@ impl<'r> HitReader<'r> {
                         ParticipantKind::Visitor => finder.consider_text(text),
                         _ => finder.consider_text(&markdown_to_text(text)),
                     }
-                    finder.consider_text(event.body.origin_fact(SUBJECT));
-                    finder.consider_text(event.body.origin_fact(FOLDED));
+                    if let Some(email) = event.body.email_facts() {
+                        finder.consider_text(&email.subject);
+                        finder.consider_text(&email.folded_text);
+                    }
                 }
             }
             next_page = page.next_page;

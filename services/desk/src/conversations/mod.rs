@@ -127,7 +127,6 @@ async fn start_conversation(
                 sender: "".into(),
                 sender_check: SenderCheck::Unverified,
                 may_be_robot: false,
-                data: BTreeMap::new(),
                 ..Default::default()
             },
             start: Some(start),

@@ -5,7 +5,6 @@ use crate::api::ApiCall;
 use crate::conversations::derive_id;
 use crate::error::DeskError;
 use bytes::Bytes;
-use frontdesk_core::conversation::email_facts::{FILE_FACTS, HTML, INLINE_PICTURES};
 use frontdesk_core::conversation::{
     Attachment, Command, CommandEnvelope, ConversationSummary, CopiedMessage, Event, LinkKind,
     LinkedOpening,
@@ -120,16 +119,15 @@ async fn copy_files_of_message(
     }
 
     let Some(origin) = &mut message.origin else { return Ok(records) };
-    if let Some(pictures) = origin.data.get_mut(INLINE_PICTURES) {
-        *pictures = replace_file_ids(pictures, &new_ids).into();
-    }
-    for key in FILE_FACTS {
-        let Some(original) = origin.data.remove(key) else { continue };
-        let renamed: &NewFileIds = if key == HTML { &new_ids } else { &[] };
-        if let Some(record) = copy_file(call, conversation, original.parse()?, renamed).await? {
-            origin.data.insert(key.into(), record.id.to_string().into());
-            records.push(record);
-        }
+    let email = &mut origin.email;
+    let copied_pictures = new_ids.iter().filter(|(old, _)| email.inline_picture_ids.contains(old));
+    email.inline_picture_ids = copied_pictures.map(|(_, new)| *new).collect();
+
+    for (id, renamed) in [(&mut email.original_id, &[][..]), (&mut email.html_id, &new_ids[..])] {
+        let Some(original) = *id else { continue };
+        let copy = copy_file(call, conversation, original, renamed).await?;
+        *id = copy.as_ref().map(|record| record.id);
+        records.extend(copy);
     }
     Ok(records)
 }

@@ -1,14 +1,12 @@
 //! Turns a conversation's events into its record. A note must stay a note, and a claim a claim.
 
-use crate::import::{EXPORTED_ID_PREFIX, exported_message_id, imported_message_id};
+use crate::import::{EXPORTED_ID_PREFIX, exported_message_id};
 use frontdesk_core::addresses::EMAIL_CHANNEL;
-use frontdesk_core::conversation::email_facts::FOLDED;
 use frontdesk_core::conversation::{
     Attachment, ConversationPhase, ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody,
-    IMPORTED_MESSAGE_PREFIX, ImportRun, MAX_SNOOZE_TIME, Outcome, QuestionPart, SUBJECT_ATTRIBUTE,
-    is_reserved_attribute,
+    ImportRun, MAX_SNOOZE_TIME, Outcome, QuestionPart, SUBJECT_ATTRIBUTE, is_reserved_attribute,
 };
-use frontdesk_core::ids::{AttachmentId, ClientMsgId};
+use frontdesk_core::ids::AttachmentId;
 use frontdesk_core::principal::{Audience, Participant, ParticipantKind};
 use frontdesk_core::rules::QuestionKind;
 use frontdesk_core::tickets::Target;
@@ -142,10 +140,11 @@ impl ConversationExport<'_> {
             let Some((text, attachments)) = read_message_content(event, &self.events) else {
                 continue;
             };
-            let own_id = event.body.client_msg_id().map(ClientMsgId::as_str);
-            let id = match own_id.filter(|id| id.starts_with(IMPORTED_MESSAGE_PREFIX)) {
-                Some(imported) => imported_message_id(imported),
-                None => exported_message_id(event.at, event.seq),
+            // An imported message keeps its id, so that the next import of this export knows it.
+            let import = self.summary.ticket.import.as_ref();
+            let id = match event.body.client_msg_id() {
+                Some(id) if import.is_some_and(|mark| mark.is_silent(event.seq)) => id.clone(),
+                _ => exported_message_id(event.at, event.seq),
             };
             let files = self.list_files(&format!("{conversation} {}", id.as_str()), attachments);
             if text.trim().is_empty() && files.is_empty() {
@@ -237,10 +236,12 @@ fn read_message_content<'a>(
     let no_files: &[Attachment] = &[];
     Some(match &event.body {
         EventBody::Message { question: Some(part), .. } if is_only_survey(part) => return None,
-        EventBody::Message { text, attachments, .. } => match event.body.origin_fact(FOLDED) {
-            "" => (text.to_string(), attachments.as_slice()),
-            folded => (format!("{text}\n\n{folded}"), attachments.as_slice()),
-        },
+        EventBody::Message { text, attachments, origin: Some(origin), .. }
+            if !origin.email.folded_text.is_empty() =>
+        {
+            (format!("{text}\n\n{}", origin.email.folded_text), attachments.as_slice())
+        }
+        EventBody::Message { text, attachments, .. } => (text.to_string(), attachments.as_slice()),
         EventBody::Note { text, attachments, .. } => {
             let edited = events.iter().rev().find_map(|later| match &later.body {
                 EventBody::NoteEdited { note_seq, text, .. } if *note_seq == event.seq => {

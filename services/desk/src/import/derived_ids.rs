@@ -1,6 +1,5 @@
 //! Derives ids from those of the other system, so that a repeated import finds its own records.
 
-use frontdesk_core::conversation::IMPORTED_MESSAGE_PREFIX;
 use frontdesk_core::ids::{ClientMsgId, Seq, SiteId};
 use frontdesk_core::time::Timestamp;
 use sha2::{Digest as _, Sha256};
@@ -8,6 +7,8 @@ use uuid::Uuid;
 
 /// In an export, the `external_id` of a conversation that began here is this and its id.
 pub(crate) const EXPORTED_ID_PREFIX: &str = "frontdesk:";
+
+const IMPORTED_MESSAGE_PREFIX: &str = "import-";
 
 /// A UUID of version 8, which no client may choose for a conversation.
 pub(crate) fn derive_uuid(site: &SiteId, kind: &str, key: &str) -> Uuid {

@@ -34,9 +34,7 @@ mod tests;
 mod undo;
 
 pub(crate) use api::audit_once_an_hour;
-pub(crate) use derived_ids::{
-    EXPORTED_ID_PREFIX, derive_uuid, exported_message_id, imported_message_id,
-};
+pub(crate) use derived_ids::{EXPORTED_ID_PREFIX, derive_uuid, exported_message_id};
 pub(crate) use files::MAX_FILE_BYTES;
 pub(crate) use importer::{FileSource, ImportTargets, Importer};
 pub(crate) use undo::take_back_page;

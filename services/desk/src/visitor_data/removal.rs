@@ -3,7 +3,6 @@
 
 use super::service::VisitorDataService;
 use crate::error::DeskError;
-use frontdesk_core::conversation::email_facts::FILE_FACTS;
 use frontdesk_core::conversation::{Command, CommandEnvelope, EventBody};
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId};
 use frontdesk_core::principal::{Audience, Origin};
@@ -77,8 +76,8 @@ impl VisitorDataService {
         let has_copy = message.answer.is_some() && matches!(bodies.next(), Some(Body::Rated(_)));
         let site = site.clone();
         let copy_seq = has_copy.then(|| seq.next());
-        let sources =
-            FILE_FACTS.into_iter().filter_map(|key| message.origin.as_ref()?.data.get(key));
+        let email = message.origin.as_ref().and_then(|origin| origin.email.as_ref());
+        let sources = email.into_iter().flat_map(|email| [&email.original_id, &email.html_id]);
         let files = message.attachments.iter().map(|file| &file.id).chain(sources);
         let files = files.filter_map(|id| id.parse().ok()).collect();
         // A repeated call finds only the marker, so it continues with the first call's files.

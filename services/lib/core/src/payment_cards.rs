@@ -1,8 +1,7 @@
 //! Masks the numbers of payment cards. A text keeps its length, so it stays within its limits. An
 //! ordinary message costs one count of its digits.
 
-use crate::conversation::email_facts::FILE_FACTS;
-use crate::conversation::{Command, StartRequest, is_messenger};
+use crate::conversation::{Command, EmailFacts, StartRequest};
 use std::sync::Arc;
 use uuid::Uuid;
 use uuid::fmt::Hyphenated;
@@ -111,6 +110,19 @@ fn passes_luhn(digits: &[u8]) -> bool {
     weighted.map(|n: u8| u32::from(n / 10 + n % 10)).sum::<u32>().is_multiple_of(10)
 }
 
+fn mask_email_facts(email: &mut EmailFacts) {
+    let names = email.colleague.iter_mut().chain(&mut email.sent_by);
+    names.chain([&mut email.subject, &mut email.folded_text]).for_each(mask_card_numbers);
+
+    for address in &mut email.cc {
+        let mut text = Arc::<str>::from(address.as_str());
+        mask_card_numbers(&mut text);
+        if let Ok(masked) = text.to_lowercase().parse() {
+            *address = masked;
+        }
+    }
+}
+
 fn mask_start_request(start: &mut StartRequest) {
     start.first_message.iter_mut().for_each(|(_, text)| mask_card_numbers(text));
     start.attributes.values_mut().for_each(mask_card_numbers);
@@ -150,12 +162,7 @@ impl Command {
 
             Self::ReceiveMessage(received) => {
                 mask_card_numbers(&mut received.text);
-                // Ids and times may look like card numbers. A messenger's data has nothing else.
-                let is_text = |key: &str| {
-                    !FILE_FACTS.contains(&key) && !is_messenger(&received.origin.channel)
-                };
-                let facts = received.origin.data.iter_mut().filter(|(key, _)| is_text(key));
-                facts.for_each(|(_, value)| mask_card_numbers(value));
+                mask_email_facts(&mut received.origin.email);
                 received.start.iter_mut().for_each(mask_start_request);
             }
             _ => {}

@@ -2,9 +2,10 @@
 
 use super::json::{first_text, join_texts, json_list};
 use crate::channels::{
-    ChannelItem, IncomingMessage, PlatformFile, ReceiptState, ReceiptTarget, Referral,
-    ReferralKind, json_text, unsupported_text,
+    ChannelItem, IncomingMessage, PlatformFile, ReceiptState, ReceiptTarget, json_text,
+    unsupported_text,
 };
+use frontdesk_core::conversation::{MessageReferral, ReferralSource};
 use frontdesk_core::time::{Millis, Timestamp};
 use serde_json::Value;
 
@@ -43,15 +44,20 @@ fn read_event(event: &Value) -> Option<ChannelItem> {
     Some(if is_echo { ChannelItem::Echo(message) } else { ChannelItem::Message(message) })
 }
 
-fn read_referral(event: &Value) -> Option<Referral> {
+fn read_referral(event: &Value) -> Option<MessageReferral> {
     let source = event["message"].get("referral").or(event["postback"].get("referral"))?;
     let (kind, id) = match (source.get("product"), source.get("ad_id")) {
-        (Some(product), _) => (ReferralKind::Product, &product["id"]),
-        (None, Some(id)) => (ReferralKind::Ad, id),
-        (None, None) => (ReferralKind::Link, &source["ref"]),
+        (Some(product), _) => (ReferralSource::Product, &product["id"]),
+        (None, Some(id)) => (ReferralSource::Ad, id),
+        (None, None) => (ReferralSource::Link, &source["ref"]),
     };
     let title = json_text(&source["ads_context_data"]["ad_title"]);
-    Some(Referral { kind, id: json_text(id), title, url: json_text(&source["referer_uri"]) })
+    Some(MessageReferral {
+        source: kind,
+        id: json_text(id),
+        title,
+        url: json_text(&source["referer_uri"]),
+    })
 }
 
 fn read_time(millis: &Value) -> Option<Timestamp> {
@@ -96,7 +102,8 @@ fn read_content(event: &Value) -> Option<IncomingMessage> {
         }
         _ => return None,
     };
-    Some(IncomingMessage { id, text, ..IncomingMessage::default() })
+    let edited_id = (kind == "message_edit").then_some(mid);
+    Some(IncomingMessage { id, edited_id, text, ..IncomingMessage::default() })
 }
 
 fn read_message(message: &Value, id: String) -> IncomingMessage {

@@ -3,9 +3,10 @@
 use super::json::{first_text, join_texts, json_list};
 use super::meta::classify_graph_error;
 use crate::channels::{
-    ChannelItem, IncomingMessage, PlatformFile, ReceiptState, ReceiptTarget, Referral,
-    ReferralKind, json_text, unsupported_text,
+    ChannelItem, IncomingMessage, PlatformFile, ReceiptState, ReceiptTarget, json_text,
+    unsupported_text,
 };
+use frontdesk_core::conversation::{MessageReferral, ReferralSource};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::channels::OptChoice;
 use serde_json::Value;
@@ -118,6 +119,7 @@ fn read_message(
         "edit" => {
             read_content(&event["edit"]["message"], &mut message);
             message.id = format!("{original}:edit:{}", message.id);
+            message.edited_id = Some(original);
             message.text.insert_str(0, "[Edited] ");
             message.files.clear();
         }
@@ -129,16 +131,16 @@ fn read_message(
     Some(into_item(message))
 }
 
-fn read_referral(event: &Value) -> Option<Referral> {
+fn read_referral(event: &Value) -> Option<MessageReferral> {
     let (kind, source) = match event["context"].get("referred_product") {
-        Some(product) => (ReferralKind::Product, product),
+        Some(product) => (ReferralSource::Product, product),
         None if event["referral"]["source_type"] == "post" => {
-            (ReferralKind::Link, &event["referral"])
+            (ReferralSource::Link, &event["referral"])
         }
-        None => (ReferralKind::Ad, event.get("referral")?),
+        None => (ReferralSource::Ad, event.get("referral")?),
     };
-    Some(Referral {
-        kind,
+    Some(MessageReferral {
+        source: kind,
         id: first_text([&source["product_retailer_id"], &source["source_id"]]),
         title: first_text([&source["headline"], &source["body"]]),
         url: json_text(&source["source_url"]),

@@ -10,7 +10,6 @@ use super::thread_search::FoundThread;
 use super::threads::EmailSender;
 use crate::email::outgoing::EmailKey;
 use crate::event_pages::read_events_before;
-use frontdesk_core::conversation::email_facts::CC;
 use frontdesk_core::conversation::{MAX_COPIES, SenderCheck};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
@@ -106,7 +105,8 @@ impl EmailReceiver {
 
         let (events, has_earlier) =
             read_events_before(&self.context, thread.summary.id, Seq::ZERO).await?;
-        let had_copies = events.iter().any(|event| !event.body.origin_fact(CC).is_empty());
+        let mut emails = events.iter().filter_map(|event| event.body.email_facts());
+        let had_copies = emails.any(|facts| !facts.cc.is_empty());
         Ok(if had_copies || has_earlier { sender.check } else { check })
     }
 

@@ -2,26 +2,21 @@
 
 use super::correspondents::is_own_address;
 use super::parsing::automatic_email::EmailAuthor;
-use super::parsing::parsed_email::EmailOmission;
 use super::personal_email::PersonalEmail;
 use super::receiver_state::EmailReceiver;
 use super::threads::has_unanswered_starts;
 use crate::conversations::{Arrival, visitor_origin};
 use crate::email::EMAIL_CHANNEL;
-use crate::files::{FileIntake, FileNeed, NewFile, store_file};
-use frontdesk_core::conversation::email_facts::{
-    CC, COLLEAGUE, FOLDED, HTML, INLINE_PICTURES, ORIGINAL, SENT_BY, SUBJECT, TO,
-};
+use crate::files::{FileIntake, FileNeed, NewFile, StoredFiles, store_file};
 use frontdesk_core::conversation::{
-    Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES, MAX_UNANSWERED_MESSAGES,
-    MessageOrigin, ReceivedMessage, StartRequest,
+    Command, ContactDetails, ConversationSummary, EmailFacts, MAX_TEXT_BYTES,
+    MAX_UNANSWERED_MESSAGES, MessageOmission, MessageOrigin, ReceivedMessage, StartRequest,
 };
-use frontdesk_core::ids::{ConversationId, VisitorId};
+use frontdesk_core::ids::{AttachmentId, ConversationId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::email::copies::join_addresses;
 use frontdesk_desk_core::site::AttachmentRecord;
 use frontdesk_desk_rpc::incoming_email::EmailReceipt;
 use frontdesk_rpc::ApiError;
@@ -93,15 +88,20 @@ impl EmailReceiver {
 
         received.attachments = files.to_attachments();
         received.origin.may_be_robot |= may_be_robot;
-        for (fact, file) in prepare_source_files(personal, &files.records, &mut received.origin) {
-            if let Some(record) = self.store_source_file(&intake, &file).await? {
-                received.origin.data.insert(fact.into(), record.id.to_string().into());
-                files.records.push(record);
-            }
+        let facts = &mut received.origin.email;
+        if let Some((html, pictures)) = prepare_html_file(personal, &files.records) {
+            facts.inline_picture_ids = pictures;
+            facts.html_id = self.store_source_file(&intake, &html, &mut files).await?;
         }
+        if let Some(content) = email.storable_original(site) {
+            let name = "original.eml".into();
+            let original = NewFile { name, media_type: "message/rfc822", content };
+            facts.original_id = self.store_source_file(&intake, &original, &mut files).await?;
+        }
+
         let customer = existing.as_ref().and_then(|summary| summary.email_address.as_ref());
         if customer.is_some_and(|address| !address.eq_ignore_ascii_case(personal.from.as_str())) {
-            received.origin.data.insert(COLLEAGUE.into(), email.sender_name.as_str().into());
+            facts.colleague = Some(email.sender_name.as_str().into());
         }
 
         let author = existing.as_ref().map_or(visitor, |s| VisitorId::from_uuid(s.visitor.id));
@@ -117,11 +117,13 @@ impl EmailReceiver {
         }
     }
 
+    /// Adds the file to `files`. `None` if the site's limits have no room for it.
     async fn store_source_file(
         &self,
         intake: &FileIntake<'_>,
         file: &NewFile,
-    ) -> Result<Option<AttachmentRecord>, ApiError> {
+        files: &mut StoredFiles,
+    ) -> Result<Option<AttachmentId>, ApiError> {
         let FileIntake { site, visitor, conversation, budgets, need, .. } = *intake;
         let requester = Requester::of_email(site.id.clone()).with_person(visitor.as_uuid());
         if budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_err() {
@@ -132,7 +134,9 @@ impl EmailReceiver {
             Ok(record) => {
                 let bytes = record.size_bytes.into();
                 budgets.spend_budget_afterwards(Resource::UploadBytes, &requester, bytes);
-                Ok(Some(record))
+                let id = record.id;
+                files.records.push(record);
+                Ok(Some(id))
             }
             Err(error) if error.is_retryable() && need == FileNeed::Required => Err(error),
             Err(_) => Ok(None),
@@ -140,36 +144,24 @@ impl EmailReceiver {
     }
 }
 
-/// The HTML and the original as far as the site may store them, each with its key in `origin`.
-fn prepare_source_files(
+/// The HTML, if the site may store it, and the attachments that it shows.
+fn prepare_html_file(
     personal: &PersonalEmail<'_>,
     attachments: &[AttachmentRecord],
-    origin: &mut MessageOrigin,
-) -> Vec<(&'static str, NewFile)> {
+) -> Option<(NewFile, Vec<AttachmentId>)> {
     let PersonalEmail { site, email, .. } = *personal;
     let masks_cards = !site.privacy.keep_card_numbers;
-    let mut files = Vec::new();
 
     // Tags may divide a card number in the text, so masking reaches only those in attributes.
-    if let Some(html) = email.html.as_ref().filter(|_| !(masks_cards && email.has_card_number)) {
-        let (html, pictures) = html.link_pictures(&email.files, attachments);
-        let mut html = Arc::<str>::from(html);
-        if masks_cards {
-            mask_card_numbers(&mut html);
-        }
-        if !pictures.is_empty() {
-            origin.data.insert(INLINE_PICTURES.into(), pictures.join(" ").into());
-        }
-        let content = html.to_string().into();
-        files
-            .push((HTML, NewFile { name: "email.html".into(), media_type: "text/plain", content }));
+    let html = email.html.as_ref().filter(|_| !(masks_cards && email.has_card_number))?;
+    let (html, pictures) = html.link_pictures(&email.files, attachments);
+    let mut html = Arc::<str>::from(html);
+    if masks_cards {
+        mask_card_numbers(&mut html);
     }
 
-    if let Some(content) = email.storable_original(site) {
-        let name = "original.eml".into();
-        files.push((ORIGINAL, NewFile { name, media_type: "message/rfc822", content }));
-    }
-    files
+    let content = html.to_string().into();
+    Some((NewFile { name: "email.html".into(), media_type: "text/plain", content }, pictures))
 }
 
 /// A first email keeps its quotations and its signature, because the staff has not seen them.
@@ -187,11 +179,10 @@ fn build_received_message(
     let text = candidates.into_iter().find(|text| !text.is_empty()).unwrap_or("…");
     let mut omissions = email.omissions.clone();
     omissions.extend(
-        (text.len() + folded.len() > MAX_TEXT_BYTES).then_some(EmailOmission::TextShortened),
+        (text.len() + folded.len() > MAX_TEXT_BYTES).then_some(MessageOmission::TextShortened),
     );
-    omissions.extend(has_rejected_files.then_some(EmailOmission::FilesRejected));
+    omissions.extend(has_rejected_files.then_some(MessageOmission::FilesRejected));
 
-    let omissions = Vec::from_iter(omissions.into_iter().map(<&str>::from)).join(" ");
     let addressed = email
         .named_recipients
         .iter()
@@ -200,16 +191,15 @@ fn build_received_message(
     let is_machine = email.author == EmailAuthor::Machine || is_own_address(site, personal.from);
     let old_date = email.sent_at.filter(|sent_at| *sent_at + OLD_EMAIL_AGE < now);
     let old_date = old_date.or_else(|| email.arrival.as_ref()?.backlog_time);
-    let data = [
-        (SUBJECT, email.subject.trim()),
-        (FOLDED, cut_to_bytes(folded, MAX_TEXT_BYTES.saturating_sub(text.len()))),
-        (TO, addressed.map_or("", |incoming| incoming.address.as_str())),
-        (CC, &join_addresses(email.other_recipients(site))),
-        (SENT_BY, email.sent_by.as_deref().unwrap_or_default()),
-        ("omissions", &omissions),
-    ];
+    let facts = EmailFacts {
+        subject: email.subject.trim().into(),
+        folded_text: cut_to_bytes(folded, MAX_TEXT_BYTES.saturating_sub(text.len())).into(),
+        to: addressed.map(|incoming| incoming.address.clone()),
+        cc: email.other_recipients(site).into_iter().cloned().collect(),
+        sent_by: email.sent_by.as_deref().map(Arc::from),
+        ..EmailFacts::default()
+    };
 
-    let data = data.into_iter().filter(|(_, value)| !value.is_empty());
     let sender: Arc<str> = personal.from.as_str().into();
     ReceivedMessage {
         client_msg_id: email.email_id(),
@@ -221,7 +211,8 @@ fn build_received_message(
             sender: sender.clone(),
             sender_check: personal.sender.check,
             may_be_robot: is_machine || old_date.is_some(),
-            data: data.map(|(key, value)| (key.into(), value.into())).collect(),
+            email: facts,
+            omissions,
             is_from_machine: is_machine,
             is_restored: email.restored_id.is_some(),
             old_email_date: old_date,

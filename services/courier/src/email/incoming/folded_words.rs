@@ -6,7 +6,6 @@ use super::receiver_state::EmailReceiver;
 use crate::email::is_reply_marker_line;
 use crate::email::outgoing::framing_words;
 use crate::quoted_text::typed_lines;
-use frontdesk_core::conversation::email_facts::FOLDED;
 use frontdesk_core::conversation::{ConversationSummary, EventBody, MAX_TEXT_BYTES};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::messages::markdown_to_text;
@@ -49,7 +48,8 @@ impl EmailReceiver {
             let EventBody::Message { text, .. } = &event.body else { continue };
             let is_plain = event.by.id == summary.visitor.id;
             texts.push(if is_plain { text.to_string() } else { markdown_to_text(text) });
-            texts.extend([&*event.by.name, event.body.origin_fact(FOLDED)].map(str::to_owned));
+            texts.push(event.by.name.to_string());
+            texts.extend(event.body.email_facts().map(|facts| facts.folded_text.to_string()));
         }
 
         if let Some(agent) = summary.last_agent.as_ref().and_then(Participant::agent_id) {

@@ -3,10 +3,11 @@
 
 use super::parsing::automatic_email::EmailAuthor;
 use super::parsing::kept_sources::FILES_LEFT_OUT_FIELD;
-use super::parsing::parsed_email::{EmailOmission, ParsedEmail};
+use super::parsing::parsed_email::ParsedEmail;
 use super::receiver_state::EmailReceiver;
 use crate::conversations::hash_fields;
 use crate::files::FileNeed;
+use frontdesk_core::conversation::MessageOmission;
 use frontdesk_core::conversation::SenderCheck;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
@@ -18,7 +19,7 @@ impl ParsedEmail {
     fn mark_as_restored(&mut self, id: &str) {
         self.restored_id = id.parse().ok();
         if self.headers.values_of(FILES_LEFT_OUT_FIELD).next().is_some() {
-            self.omissions.insert(EmailOmission::FilesRejected);
+            self.omissions.insert(MessageOmission::FilesRejected);
         }
 
         // No rule may answer, in case the filter was right.

@@ -5,7 +5,6 @@ use super::plan::{PlannedEmail, is_reply_to_email};
 use crate::CourierContext;
 use crate::email::status::EmailProblem;
 use crate::event_pages::read_events_before;
-use frontdesk_core::conversation::email_facts::TO;
 use frontdesk_core::conversation::{ConversationSummary, Event, LinkKind};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
@@ -33,9 +32,7 @@ pub(super) async fn find_addressed_mailbox(
         removed_at.zip(written_at).is_some_and(|(removed_at, written_at)| written_at < *removed_at)
     };
     let find_in = |events: &[Event]| {
-        let mut written = events
-            .iter()
-            .filter_map(|event| event.body.origin_fact(TO).parse::<EmailAddress>().ok());
+        let mut written = events.iter().filter_map(|event| event.body.email_facts()?.to.clone());
         written.rfind(|to| is_listed(to) || was_listed(to) && !site.email.only_sender_address)
     };
 

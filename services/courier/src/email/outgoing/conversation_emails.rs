@@ -17,9 +17,8 @@ use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, EmailProblem};
 use crate::event_pages::read_events_before;
 use crate::files::read_file;
-use frontdesk_core::conversation::email_facts::{COLLEAGUE, SENT_BY, SUBJECT};
 use frontdesk_core::conversation::{
-    ActionLinkTexts, ConversationSummary, Disclosure, Event, EventBody, SUBJECT_ATTRIBUTE,
+    ActionLinkTexts, ConversationSummary, Disclosure, EmailFacts, Event, EventBody, SUBJECT_ATTRIBUTE,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
@@ -190,8 +189,8 @@ impl ConversationEmails<'_> {
             draft.references.push(last_email.external_id.to_string());
             // A spammer could otherwise send a subject to anybody in Reply-To.
             let may_repeat =
-                email.class == EmailClass::Answer || last_email.fact(SENT_BY).is_empty();
-            if let Some(subject) = last_email.data.get(SUBJECT).filter(|_| may_repeat) {
+                email.class == EmailClass::Answer || last_email.email.sent_by.is_none();
+            if let Some(subject) = last_email.email.find_subject().filter(|_| may_repeat) {
                 draft.subject = reply_subject(subject);
             }
         }
@@ -367,7 +366,8 @@ impl ConversationEmails<'_> {
         };
 
         let is_by_recipient = event.by.kind == ParticipantKind::Visitor;
-        let colleague = event.body.origin_fact(COLLEAGUE);
+        let colleague =
+            event.body.email_facts().and_then(EmailFacts::colleague_name).unwrap_or_default();
         let author = match &*event.by.name {
             _ if !colleague.is_empty() => colleague,
             _ if is_by_recipient => self.texts().you,

@@ -5,11 +5,10 @@ use crate::CourierContext;
 use crate::email::sanitiser::build_sanitiser;
 use crate::event_pages::read_events;
 use crate::files::read_file;
-use frontdesk_core::conversation::email_facts::{FOLDED, HTML};
 use frontdesk_core::conversation::{
-    Attachment, ConversationSummary, Event, EventBody, LinkKind, quote_for_forward,
+    Attachment, ConversationSummary, Event, EventBody, LinkKind, MessageOmission, quote_for_forward,
 };
-use frontdesk_core::ids::{AttachmentId, ConversationId, Seq};
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::messages::markdown_to_html;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::EventPageQuery;
@@ -36,12 +35,15 @@ pub(super) async fn load_forwarded_html(
     let mut found = Vec::new();
     let mut room = MAX_HTML_BYTES;
     for original in read_forwarded_messages(context, side.id).await? {
-        let EventBody::Message { text, attachments, .. } = &original.body else { continue };
-        let Ok(file) = original.body.origin_fact(HTML).parse::<AttachmentId>() else { continue };
+        let EventBody::Message { text, attachments, origin: Some(origin), .. } = &original.body
+        else {
+            continue;
+        };
+        let Some(file) = origin.email.html_id else { continue };
         let quotation = quote_for_forward(&original, text).trim().to_owned();
         // The HTML also has the folded history, and the end of a shortened text.
-        let has_more = !original.body.origin_fact(FOLDED).is_empty()
-            || original.body.origin_fact("omissions").contains("text_shortened");
+        let has_more = !origin.email.folded_text.is_empty()
+            || origin.omissions.contains(&MessageOmission::TextShortened);
         if has_more || !texts.contains(&quotation) {
             continue;
         }

@@ -3,7 +3,6 @@
 
 use super::texts::EmailTexts;
 use crate::email::EMAIL_CHANNEL;
-use frontdesk_core::conversation::email_facts::CC;
 use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
 use frontdesk_core::opening_hours::NamedTimeZone;
 use frontdesk_core::principal::ParticipantKind;
@@ -36,7 +35,8 @@ impl EmailQuotation {
 
         // The owner of a claimed address may never have seen the email.
         let is_known = origin.sender_check.joins_record()
-            && origin.fact(CC).split(' ').chain([&*origin.sender]).any(|one| one == reader);
+            && (&*origin.sender == reader
+                || origin.email.cc.iter().any(|to| to.as_str() == reader));
         if !is_known || &*origin.channel != EMAIL_CHANNEL || summary.is_message_removed(event.seq) {
             return None;
         }

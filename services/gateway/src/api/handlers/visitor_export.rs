@@ -5,7 +5,6 @@ use crate::admission::file_transfers::{DownloadPlace, attachment_to_proto, open_
 use crate::api::calls::Call;
 use crate::api::state::ApiState;
 use crate::api::streams::{AnswerStream, stopping_error};
-use frontdesk_core::conversation::email_facts::{COLLEAGUE, ORIGINAL, SENT_BY};
 use frontdesk_core::conversation::{ConversationSummary, EventBody};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
@@ -117,10 +116,10 @@ impl NamedFiles {
     fn add_files_of(&mut self, event: &v1::Event) {
         let Some(v1::event::Body::Message(message)) = &event.body else { return };
         self.shown.extend(message.attachments.iter().map(|file| file.id.clone()));
-        if let Some(origin) = &message.origin
-            && (origin.data.contains_key(COLLEAGUE) || origin.data.contains_key(SENT_BY))
+        if let Some(email) = message.origin.as_ref().and_then(|origin| origin.email.as_ref())
+            && (email.colleague.is_some() || email.sent_by.is_some())
         {
-            self.foreign_originals.extend(origin.data.get(ORIGINAL).cloned());
+            self.foreign_originals.push(email.original_id.clone());
         }
     }
 

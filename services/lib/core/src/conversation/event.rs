@@ -5,8 +5,8 @@
 //! ask about an event.
 
 use crate::conversation::values::{
-    AskedQuestion, AssistantOutcome, CommandError, DeliveryAttempt, DeliveryOutcome, FiredRule,
-    MessageIntent, MessageSource, QuestionPart,
+    AskedQuestion, AssistantOutcome, CommandError, DeliveryAttempt, DeliveryOutcome, EmailFacts,
+    FiredRule, MessageIntent, MessageSource, QuestionPart,
 };
 use crate::email_address::EmailAddress;
 use crate::ids::{ClientMsgId, ConversationId, Seq};
@@ -112,7 +112,7 @@ impl Event {
         let mut body = self.clone().with_content_erased().body;
         match (&mut body, self.body) {
             (EventBody::Message { origin, .. }, EventBody::Message { origin: old, .. }) => {
-                *origin = old.map(|old| Box::new(old.reduced_to(&[])));
+                *origin = old.map(|old| Box::new(old.without_content()));
             }
             (EventBody::ContactProvided(contact), EventBody::ContactProvided(old)) => {
                 (contact.email, contact.phone) = (old.email, old.phone);
@@ -191,10 +191,10 @@ impl EventBody {
         matches!(self.message_source(), Some(MessageSource::Rule | MessageSource::ClosedNotice))
     }
 
-    /// Empty unless this is a received message with this key.
-    pub fn origin_fact(&self, key: &str) -> &str {
-        let Self::Message { origin: Some(origin), .. } = self else { return "" };
-        origin.fact(key)
+    /// `None` unless this is a received message. The facts are empty if it is no email.
+    pub fn email_facts(&self) -> Option<&EmailFacts> {
+        let Self::Message { origin: Some(origin), .. } = self else { return None };
+        Some(&origin.email)
     }
 
     pub(crate) fn is_old_email(&self) -> bool {

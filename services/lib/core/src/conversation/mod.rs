@@ -59,9 +59,7 @@ pub use decisions::permissions::COLLABORATOR_REJECTION;
 pub use event::{Event, EventBody};
 pub use groups::LinkedSummaries;
 pub use openings::copies::quote_for_forward;
-pub use openings::import::{
-    IMPORTED_MESSAGE_PREFIX, MAX_IMPORTED_MESSAGES, MAX_IMPORTS_PER_REQUEST,
-};
+pub use openings::import::{MAX_IMPORTED_MESSAGES, MAX_IMPORTS_PER_REQUEST};
 pub use openings::limit::{ConversationOpening, PendingOpenings, may_open_conversation};
 pub use parts::alarms::{AlarmTracker, PendingTransfer, VisitorConnection};
 pub use parts::automation::{UNDO_TIME, find_rule_cause};
@@ -91,14 +89,14 @@ pub use values::{
     AssistantReplyFacts, Attachment, CONFIRMATION_QUESTION, CitedArticle, CommandError,
     CompanyFacts, Consent, ContactDetails, ConversationHistory, CopiedMessage, CustomerSignIn,
     DeliveryAttempt, DeliveryContent, DeliveryOutcome, DeliveryReport, DeliveryResult,
-    DeliveryState, EMAIL_ATTRIBUTE, EndedAction, ErasedReason, FiredRule, GroupStep,
+    DeliveryState, EMAIL_ATTRIBUTE, EmailFacts, EndedAction, ErasedReason, FiredRule, GroupStep,
     HistoricMessage, ImportRun, LateFile, LinkKind, LinkedConversation, LinkedOpening, MAX_COPIES,
-    MessageDelivery, MessageIntent, MessageOrigin, MessageSource, MessengerPart, ModelStepRecord,
-    NewLink, OPENING_MESSAGE_SEQ, OfferOutcome, OfferedChoice, Outcome, PendingAction,
-    PressedButton, QUOTED_SEQ_KEY, QuestionPart, QueuedReason, REFERRAL_KEYS, RaisedAlarm,
-    ReceivedMessage, Recipients, ReleasedReason, ReplyContent, RuleVariant, SENDING_PATIENCE,
-    SUBJECT_ATTRIBUTE, ScheduledReply, SendTime, SignedCustomer, SnoozeRequest, StaffOpening,
-    StartRequest, TransferTarget, UnassignedReason, UnservedAction, UnservedReason, VisitedPages,
-    WakeReason, WakesOn, check_subject, clean_visitor_name, email_facts, is_messenger,
+    MessageDelivery, MessageIntent, MessageOmission, MessageOrigin, MessageReferral, MessageSource,
+    MessengerPart, ModelStepRecord, NewLink, OPENING_MESSAGE_SEQ, OfferOutcome, OfferedChoice,
+    Outcome, PendingAction, PressedButton, QuestionPart, QueuedReason, RaisedAlarm,
+    ReceivedMessage, Recipients, ReferralSource, ReleasedReason, ReplyContent, RuleVariant,
+    SENDING_PATIENCE, SUBJECT_ATTRIBUTE, ScheduledReply, SendTime, SignedCustomer, SnoozeRequest,
+    StaffOpening, StartRequest, TransferTarget, UnassignedReason, UnservedAction, UnservedReason,
+    VisitedPages, WakeReason, WakesOn, check_subject, clean_visitor_name, is_messenger,
     is_reserved_attribute, is_valid_channel_name,
 };

@@ -20,7 +20,7 @@ use super::parts::request::Request;
 use super::parts::scheduled_replies::ScheduledReplies;
 use super::parts::start::StartFacts;
 use super::parts::thread::Thread;
-use super::values::email_facts::{SUBJECT, sender_attributes, subject_with_text};
+use super::values::email_facts::{sender_attributes, subject_with_text};
 use crate::addresses::CustomerAddress;
 use crate::conversation::values::{MessageDelivery, OPENING_MESSAGE_SEQ, SUBJECT_ATTRIBUTE};
 use crate::ids::{AgentId, ConversationId, QueueId, Seq, SiteId, VisitorId};
@@ -260,7 +260,7 @@ impl Conversation {
         let EventBody::Message { text, origin, .. } = &message.body else { return "".into() };
         let origin = origin.as_ref().filter(|_| message.seq == OPENING_MESSAGE_SEQ);
         let subject = origin.and_then(|origin| {
-            origin.data.get(SUBJECT).or_else(|| self.readers.attributes().get(SUBJECT_ATTRIBUTE))
+            origin.email.find_subject().or_else(|| self.readers.attributes().get(SUBJECT_ATTRIBUTE))
         });
         subject_with_text(subject.map_or("", |subject| subject), text)
     }

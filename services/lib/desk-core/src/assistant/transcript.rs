@@ -113,7 +113,8 @@ impl Transcript {
                         .map(|value| OfferedChoice { value: value.into(), label: text.clone() });
                     return self.lines.extend(choice.map(TranscriptLine::Choice));
                 }
-                if let Some(subject) = origin.as_ref().and_then(|origin| origin.data.get("subject"))
+                if let Some(subject) =
+                    origin.as_ref().and_then(|origin| origin.email.find_subject())
                 {
                     self.push_customer_text(subject);
                 }

@@ -68,8 +68,7 @@ impl TrialScript {
                     script.is_signed_in |= ActionCustomer::of_asker(summary, origin).is_some();
                     // A trial has no rules, so nothing would ask their questions.
                     if question.is_none() || has_assistant_asked {
-                        script
-                            .add_message(origin.map_or("", |origin| origin.fact("subject")), text);
+                        script.add_message(origin.map_or("", |origin| &origin.email.subject), text);
                     }
                 }
                 EventBody::Message { .. }

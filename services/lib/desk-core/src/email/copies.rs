@@ -1,12 +1,7 @@
 //! Lists of addresses in Cc, as the events of a conversation have them.
 
-use frontdesk_core::conversation::email_facts::{CC, COLLEAGUE};
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::email_address::EmailAddress;
-
-pub fn join_addresses<'a>(addresses: impl IntoIterator<Item = &'a EmailAddress>) -> String {
-    Vec::from_iter(addresses.into_iter().map(EmailAddress::as_str)).join(" ")
-}
 
 /// Whether the staff has taken this address out of Cc in the `later` events of a reply.
 pub fn was_removed_from_copy<'e>(
@@ -38,8 +33,8 @@ pub fn is_in_copy(events: &[Event], address: &EmailAddress) -> bool {
                 is_chosen |= way.recipients.copies.contains(address);
             }
             EventBody::Message { origin: Some(origin), .. } => {
-                is_named &= origin.data.contains_key(COLLEAGUE);
-                is_named |= origin.fact(CC).split(' ').any(|listed| listed == address.as_str());
+                is_named &= origin.email.colleague.is_some();
+                is_named |= origin.email.cc.contains(address);
             }
             _ => {}
         }

@@ -2,7 +2,6 @@
 
 use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{MinPrefixChars, for_each_indexed_word};
-use frontdesk_core::conversation::email_facts::{CC, COLLEAGUE, FOLDED, SUBJECT};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::time::Timestamp;
@@ -164,8 +163,13 @@ impl<'s> EntryTerms<'s> {
         }
 
         self.add_text(searchable_text(event).unwrap_or_default());
-        for fact in [SUBJECT, COLLEAGUE, CC, FOLDED] {
-            self.add_text(event.body.origin_fact(fact));
+        if let Some(email) = event.body.email_facts() {
+            self.add_text(&email.subject);
+            self.add_text(email.colleague_name().unwrap_or_default());
+            for address in &email.cc {
+                self.add_text(address.as_str());
+            }
+            self.add_text(&email.folded_text);
         }
     }
 

@@ -27,14 +27,14 @@ export default function EmailDetails({ files, isTranslated, ...email }: EmailDet
   const store = useStaffStore();
   const [isUnfolded, setUnfolded] = useState(false);
   const [prefersText, setPrefersText] = useState(false);
-  const { folded = "", original, html, inline_pictures: pictures = "" } = email.origin.data ?? {};
-  const download = async () => saveBlob(await store.downloadFile(original ?? ""), "original.eml");
-  const hasHtml = !!html && !isTranslated;
+  const { foldedText: folded = "", originalId, htmlId, inlinePictureIds = [] } = email.origin.email ?? {};
+  const download = async () => saveBlob(await store.downloadFile(originalId ?? ""), "original.eml");
+  const hasHtml = !!htmlId && !isTranslated;
   const showsHtml = hasHtml && !prefersText;
   return (
     <>
       {showsHtml ? <EmailFrame {...email} folded={isUnfolded ? "" : folded} /> : email.children}
-      {files(showsHtml ? pictures.split(" ") : [])}
+      {files(showsHtml ? inlinePictureIds : [])}
       <div class="email-details">
         <div class="cluster">
           {folded && (
@@ -55,7 +55,7 @@ export default function EmailDetails({ files, isTranslated, ...email }: EmailDet
               <TypeIcon /> {t("plainText")}
             </Button>
           )}
-          {original && (
+          {originalId && (
             <Button class="ghost small" onClick={() => store.attempt(download)}>
               <DownloadIcon /> {t("original")}
             </Button>
@@ -66,21 +66,21 @@ export default function EmailDetails({ files, isTranslated, ...email }: EmailDet
             <LinkedText text={folded} />
           </div>
         )}
-        <EmailFacts origin={email.origin} />
+        <EmailCaptions origin={email.origin} />
       </div>
     </>
   );
 }
 
-function EmailFacts({ origin }: { origin: MessageOrigin }) {
+function EmailCaptions({ origin }: { origin: MessageOrigin }) {
   const store = useStaffStore();
-  const { cc, sent_by: address } = origin.data ?? {};
+  const { cc, sentBy: address } = origin.email ?? {};
   const { oldEmailDate: sentAt, isFromMachine: machine } = origin;
   const date =
     sentAt && new Date(sentAt).toLocaleDateString(PAGE_LANGUAGE, { dateStyle: "medium" });
   return (
     <>
-      {cc && <p class="caption">{t("alsoTo", { addresses: cc.replaceAll(" ", ", ") })}</p>}
+      {cc && <p class="caption">{t("alsoTo", { addresses: cc.join(", ") })}</p>}
       {address && <p class="caption">{t("sentBy", { address })}</p>}
       {address?.includes("@") && origin.senderCheck === "SENDER_CHECK_CLAIMED" && (
         <p class="caption">

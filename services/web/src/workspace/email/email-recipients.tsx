@@ -18,7 +18,6 @@ const ChangeCustomerDialog = lazyComponent(async () => ({
   default: (await import("../links/copy-dialogs")).ChangeCustomerDialog,
 }));
 
-const splitAddresses = (list = "") => list.split(" ").filter(Boolean);
 /** For a button that disappears when it is pressed. */
 const focusComposer = () => document.querySelector<HTMLElement>(".composer-field")?.focus();
 
@@ -31,10 +30,10 @@ function findCopies({ chat, readers }: ChatProps & ReadersProps): string[] {
 /** Lists the recipients of the last email that the reply would leave out. */
 function findSuggestions({ events, ticket, blindCopies }: StaffChat, copies: string[]) {
   const { origin, text } = events.findLast(({ message }) => message?.origin)?.message ?? {};
-  const { colleague, cc, to, subject = "", folded = "" } = origin?.data ?? {};
+  const { colleague, cc = [], to, subject = "", foldedText = "" } = origin?.email ?? {};
   const reached = [to, ticket.emailAddress.toLowerCase(), ...copies, ...blindCopies];
-  const named = new Set([...splitAddresses(colleague && origin?.sender), ...splitAddresses(cc)]);
-  const sender = findForwardedSender(subject, `${text}\n${folded}`);
+  const named = new Set(colleague !== undefined && origin?.sender ? [origin.sender, ...cc] : cc);
+  const sender = findForwardedSender(subject, `${text}\n${foldedText}`);
   return {
     missing: [...named].filter((address) => !reached.includes(address)),
     originalSender: sender && !reached.includes(sender.email) ? sender : undefined,

@@ -128,7 +128,7 @@ export function ThreadMessage(props: ThreadMessageProps) {
 }
 
 const writerName = ({ chat, line }: ThreadMessageProps) =>
-  line.event?.message?.origin?.data?.colleague ?? chat.visitorName;
+  line.event?.message?.origin?.email?.colleague ?? chat.visitorName;
 const isAutomatic = ({ by }: MessageLine) => by.kind === "PARTICIPANT_KIND_SYSTEM";
 const staffName = (line: MessageLine) =>
   isAutomatic(line) ? line.by.name || t("automaticMessage") : agentName(line.by);

@@ -14,9 +14,9 @@ export function IncomingEmailHeading({
   origin: MessageOrigin;
   shownSubject: string;
 }) {
-  const own = origin.data?.subject;
+  const own = origin.email?.subject;
   const isNew = own !== shownSubject && own !== `Re: ${shownSubject}`;
-  const subject = [origin.data?.colleague, isNew && own].filter(Boolean).join(" · ");
+  const subject = [origin.email?.colleague, isNew && own].filter(Boolean).join(" · ");
   return (
     <span class="message-kind-label email-heading" title={origin.sender}>
       <MailIcon />
@@ -27,8 +27,7 @@ export function IncomingEmailHeading({
 }
 
 export function OriginWarnings({ origin }: { origin: MessageOrigin }) {
-  const omitted = origin.data?.omissions?.split(" ") ?? [];
-  const omissions = omitted.flatMap((one) => t.optional(`omission.${one}`) ?? []);
+  const omissions = (origin.omissions ?? []).flatMap((one) => t.optional(`omission.${one}`) ?? []);
   const isSuspect = origin.mayBeRobot && !origin.isFromMachine && !origin.oldEmailDate;
   const hints = new Set(isSuspect ? [t("mayBeRobot"), ...omissions] : omissions);
   // The header shows the account in a messenger, where each line has the same sender.

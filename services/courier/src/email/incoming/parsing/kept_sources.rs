@@ -1,10 +1,10 @@
 //! Decides how much of an email's source may be stored, so that an agent can read or restore it.
 
 use super::automatic_email::EmailAuthor;
-use super::parsed_email::{EmailOmission, ParsedEmail};
+use super::parsed_email::ParsedEmail;
 use super::returned_secrets::ReturnedSecrets;
 use bytes::Bytes;
-use frontdesk_core::conversation::SenderCheck;
+use frontdesk_core::conversation::{MessageOmission, SenderCheck};
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::incoming_email::{KeptOutSources, RawEmail};
@@ -41,7 +41,7 @@ impl ParsedEmail {
             EmailAuthor::AutomaticReply => !self.files.iter().any(|f| f.name.ends_with(".eml")),
             EmailAuthor::MailServer => false,
         };
-        let is_complete = !self.omissions.contains(&EmailOmission::TooLarge);
+        let is_complete = !self.omissions.contains(&MessageOmission::TooLarge);
         let whole = self.storable_original(site).filter(|source| {
             may_keep_files && is_complete && source.len() <= MAX_KEPT_SOURCE_BYTES
         });
@@ -65,7 +65,7 @@ impl ParsedEmail {
         if self.author != EmailAuthor::Person {
             fields.push(("auto-submitted", "auto-generated"));
         }
-        if !self.files.is_empty() || self.omissions.contains(&EmailOmission::TooLarge) {
+        if !self.files.is_empty() || self.omissions.contains(&MessageOmission::TooLarge) {
             fields.push((FILES_LEFT_OUT_FIELD, "true"));
         }
 

@@ -12,7 +12,7 @@ use crate::files::NewFile;
 use crate::quoted_text::{clean_email_line, clean_email_text, split_quoted_history};
 use bytes::Bytes;
 use frontdesk_core::conversation::{
-    MAX_ATTACHMENTS, MAX_NAME_CHARS, SenderCheck, clean_visitor_name,
+    MAX_ATTACHMENTS, MAX_NAME_CHARS, MessageOmission, SenderCheck, clean_visitor_name,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::ClientMsgId;
@@ -29,19 +29,6 @@ const MAX_SUBJECT_BYTES: usize = 500;
 const MAX_RECIPIENTS: usize = 100;
 const MAX_REFERENCES: usize = 100;
 const MAX_ICON_BYTES: usize = 16 * 1024;
-
-/// Why a message has less than its email.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
-#[strum(serialize_all = "snake_case")]
-pub(crate) enum EmailOmission {
-    TextShortened,
-    /// Only the beginning of the email was read.
-    TooLarge,
-    /// It has too many parts, or they are nested too deeply. The others were read.
-    TooComplex,
-    /// Files were too many, too large, or of a type that the site does not accept.
-    FilesRejected,
-}
 
 /// How an email has come into a site's own mailbox.
 pub(crate) struct MailboxArrival {
@@ -93,7 +80,7 @@ pub(crate) struct ParsedEmail {
     pub(crate) files: Vec<NewFile>,
     /// One for each file. Empty if it has none.
     pub(crate) content_ids: Vec<String>,
-    pub(crate) omissions: BTreeSet<EmailOmission>,
+    pub(crate) omissions: BTreeSet<MessageOmission>,
     /// Its id among the filtered emails, if an agent restores it.
     pub(crate) restored_id: Option<ClientMsgId>,
     /// The reason in a permanent bounce.
@@ -106,8 +93,8 @@ pub(crate) fn parse_email(raw: &RawEmail) -> Option<ParsedEmail> {
     let mut email = read_header(root.header.as_ref()?);
     let signed_content = root.signed_content();
     let leaves = LeafParts::from_email(signed_content.as_ref().unwrap_or(&raw.bytes));
-    email.omissions.extend(raw.is_cut_off.then_some(EmailOmission::TooLarge));
-    email.omissions.extend(leaves.is_incomplete.then_some(EmailOmission::TooComplex));
+    email.omissions.extend(raw.is_cut_off.then_some(MessageOmission::TooLarge));
+    email.omissions.extend(leaves.is_incomplete.then_some(MessageOmission::TooComplex));
 
     let mut files = Vec::new();
     for (index, part) in leaves.parts.iter().enumerate() {
@@ -213,11 +200,11 @@ impl ParsedEmail {
 
     fn add_text(&mut self, part: &MimePart<'_>) {
         if self.whole_text.len() >= MAX_READ_TEXT_BYTES {
-            self.omissions.insert(EmailOmission::TextShortened);
+            self.omissions.insert(MessageOmission::TextShortened);
             return;
         }
         let (text, is_shortened) = part.decode_text();
-        self.omissions.extend(is_shortened.then_some(EmailOmission::TextShortened));
+        self.omissions.extend(is_shortened.then_some(MessageOmission::TextShortened));
         self.whole_text.extend([text.as_str(), "\n"]);
     }
 
@@ -229,7 +216,7 @@ impl ParsedEmail {
             _ => "file".to_owned(),
         };
         if self.files.len() == MAX_ATTACHMENTS {
-            self.omissions.insert(EmailOmission::FilesRejected);
+            self.omissions.insert(MessageOmission::FilesRejected);
             return;
         }
 

@@ -4,6 +4,7 @@
 use super::returned_secrets::ReturnedSecrets;
 use crate::email::sanitiser::{ATTRIBUTES, build_sanitiser};
 use crate::files::NewFile;
+use frontdesk_core::ids::AttachmentId;
 use frontdesk_desk_core::html::{HtmlTag, HtmlToken, read_visible_tokens};
 use frontdesk_desk_core::site::AttachmentRecord;
 use maud::Render as _;
@@ -40,7 +41,7 @@ impl SafeHtml {
         &self,
         files: &[NewFile],
         stored: &[AttachmentRecord],
-    ) -> (String, Vec<String>) {
+    ) -> (String, Vec<AttachmentId>) {
         let mut html = self.0.clone();
         let mut ids = Vec::new();
         let mut stored = stored.iter().peekable();
@@ -51,7 +52,7 @@ impl SafeHtml {
             let source = format!("src=\"cid:{place}\"");
             if let Some(record) = record.filter(|_| html.contains(&source)) {
                 html = html.replace(&source, &format!("src=\"cid:{}\"", record.id));
-                ids.push(record.id.to_string());
+                ids.push(record.id);
             }
         }
         (html, ids)

@@ -1,7 +1,8 @@
 //! Ordinary and hostile mails through the parser.
 
 use super::automatic_email::EmailAuthor;
-use super::parsed_email::{EmailOmission, ParsedEmail, parse_email};
+use super::parsed_email::{ParsedEmail, parse_email};
+use frontdesk_core::conversation::MessageOmission;
 use frontdesk_desk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES;
 use frontdesk_desk_rpc::incoming_email::RawEmail;
 use frontdesk_desk_rpc::link_secret::LINK_SECRET_PREFIX;
@@ -94,7 +95,7 @@ fn many_parts_and_deep_nesting_are_cut_short() {
     let level = |n| format!("Content-Type: multipart/mixed; boundary=b{n}\r\n\r\n--b{n}\r\n");
     let deep = parse_with_sender((0..2_000).map(level).collect::<String>());
     for email in [many, deep] {
-        assert_eq!(Vec::from_iter(email.omissions), [EmailOmission::TooComplex]);
+        assert_eq!(Vec::from_iter(email.omissions), [MessageOmission::TooComplex]);
     }
     let attached = parse_with_sender("Content-Type: message/rfc822\r\n\r\n".repeat(50_000));
     assert_eq!(attached.files[0].name, "mail.eml");
@@ -106,7 +107,7 @@ fn oversized_email_keeps_its_text_and_no_partial_file() {
         format!("Content-Type: application/zip\r\n\r\n{}", "A".repeat(MAX_INCOMING_EMAIL_BYTES));
     let email = parse_with_sender(multipart("mixed", &["\r\nSee the file", &file]));
     assert_eq!((email.whole_text.as_str(), email.files.len()), ("See the file", 0));
-    assert_eq!(Vec::from_iter(email.omissions), [EmailOmission::TooLarge]);
+    assert_eq!(Vec::from_iter(email.omissions), [MessageOmission::TooLarge]);
 }
 
 #[test]

@@ -5,7 +5,6 @@ use super::phrases::REPLY_SUBJECTS;
 use super::wording::classify_text;
 use crate::conversation::event::EventBody;
 use crate::conversation::state::Conversation;
-use crate::conversation::values::email_facts::SUBJECT;
 use crate::conversation::values::{MessageIntent, MessageOrigin, Outcome, is_messenger};
 use crate::text::fold_words;
 
@@ -75,13 +74,13 @@ fn classify_signed_text(conversation: &Conversation, text: &str) -> MessageInten
 
 impl MessageOrigin {
     fn has_reply_subject(&self) -> bool {
-        let subject = fold_words(self.fact(SUBJECT));
+        let subject = fold_words(&self.email.subject);
         let Some((title, _)) = subject.split_once(':') else { return false };
         REPLY_SUBJECTS.split(',').any(|known| fold_words(known.trim()) == title.trim())
     }
 
     /// An email may ask for something in a subject of its own, below its signature, or inside a quotation.
     fn may_hide_wish(&self) -> bool {
-        !self.fact(SUBJECT).is_empty() && !self.has_reply_subject() || self.folds_new_words
+        !self.email.subject.is_empty() && !self.has_reply_subject() || self.folds_new_words
     }
 }

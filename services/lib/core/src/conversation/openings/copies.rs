@@ -10,11 +10,8 @@ use crate::conversation::event::{Event, EventBody};
 use crate::conversation::parts::links::event_for_idle_side;
 use crate::conversation::state::Conversation;
 use crate::conversation::summary::fields::ConversationSummary;
-use crate::conversation::values::email_facts::{
-    CC, COLLEAGUE, FOLDED, HTML, INLINE_PICTURES, ORIGINAL, SENT_BY, SUBJECT, TO,
-};
 use crate::conversation::values::{
-    Attachment, CommandError, ContactDetails, CopiedMessage, EMAIL_ATTRIBUTE, LinkKind,
+    Attachment, CommandError, ContactDetails, CopiedMessage, EMAIL_ATTRIBUTE, EmailFacts, LinkKind,
     LinkedOpening, MessageIntent, MessageOrigin, NewLink, QueuedReason, SUBJECT_ATTRIBUTE,
     StartRequest, check_message_content,
 };
@@ -27,9 +24,6 @@ use crate::rules::RuleEngine;
 use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
 use std::sync::Arc;
-
-const FACTS_OF_SPLIT: [&str; 9] =
-    [SUBJECT, TO, CC, COLLEAGUE, FOLDED, SENT_BY, ORIGINAL, HTML, INLINE_PICTURES];
 
 /// An import does not know how the sender was checked, so the copy is not verified.
 fn origin_of_imported_email(source: &ConversationSummary, seq: Seq) -> Option<MessageOrigin> {
@@ -46,11 +40,8 @@ fn origin_of_imported_email(source: &ConversationSummary, seq: Seq) -> Option<Me
     })
 }
 
-/// Keeps only the named facts.
-fn copy_customer_messages(
-    originals: &[Event],
-    facts: &[&str],
-) -> Result<Vec<CopiedMessage>, CommandError> {
+/// A copy keeps the sender and the parts of an email, but nothing that says how it has arrived.
+fn copy_customer_messages(originals: &[Event]) -> Result<Vec<CopiedMessage>, CommandError> {
     if originals.is_empty() {
         return Err(CommandError::Invalid("choose at least one message"));
     }
@@ -59,7 +50,10 @@ fn copy_customer_messages(
         EventBody::Message { text, attachments, origin, .. }
             if event.by.kind == ParticipantKind::Visitor =>
         {
-            let origin = origin.as_ref().map(|origin| origin.reduced_to(facts));
+            let origin = origin.as_ref().map(|origin| MessageOrigin {
+                email: origin.email.clone(),
+                ..origin.without_content()
+            });
             Ok(CopiedMessage {
                 original_seq: Some(event.seq),
                 text: text.clone(),
@@ -75,10 +69,8 @@ fn copy_customer_messages(
 /// Markdown: a line with the author and the time, and the text below it. With one space, `> 50`
 /// would be no quotation.
 pub fn quote_for_forward(event: &Event, text: &str) -> String {
-    let author = match event.body.origin_fact(COLLEAGUE) {
-        "" => &*event.by.name,
-        colleague => colleague,
-    };
+    let author =
+        event.body.email_facts().and_then(EmailFacts::colleague_name).unwrap_or(&event.by.name);
     let time = NamedTimeZone::from_name("UTC").and_then(|utc| utc.format_local_time(event.at));
     let heading = format!("{} ({} UTC):", escape_markdown(author), time.unwrap_or_default());
 
@@ -119,7 +111,7 @@ impl LinkedOpening {
         originals: &[Event],
         author: Participant,
     ) -> Result<Self, CommandError> {
-        let mut messages = copy_customer_messages(originals, &FACTS_OF_SPLIT)?;
+        let mut messages = copy_customer_messages(originals)?;
         let email = source.email_address.clone();
         for (copy, original) in messages.iter_mut().zip(originals) {
             copy.origin =
@@ -163,15 +155,16 @@ impl LinkedOpening {
         author: Participant,
         address: &EmailAddress,
     ) -> Result<Self, CommandError> {
-        let mut messages = copy_customer_messages(originals, &[SUBJECT, TO])?;
+        let mut messages = copy_customer_messages(originals)?;
         for copy in &mut messages {
-            let data = copy.origin.take().map(|origin| origin.data).unwrap_or_default();
+            // The other facts name people and files that the new customer must not get.
+            let EmailFacts { subject, to, .. } = copy.origin.take().unwrap_or_default().email;
             copy.origin = Some(MessageOrigin {
                 channel: EMAIL_CHANNEL.into(),
                 external_id: "".into(),
                 sender: address.as_str().into(),
                 sender_check: SenderCheck::Claimed,
-                data,
+                email: EmailFacts { subject, to, ..EmailFacts::default() },
                 ..Default::default()
             });
         }
@@ -222,7 +215,7 @@ impl LinkedOpening {
         if !subject.is_empty() {
             self.start.attributes.insert(SUBJECT_ATTRIBUTE.into(), subject.into());
             for origin in self.messages.iter_mut().filter_map(|copy| copy.origin.as_mut()) {
-                origin.data.insert(SUBJECT.into(), subject.into());
+                origin.email.subject = subject.into();
             }
         }
         self

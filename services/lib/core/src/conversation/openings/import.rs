@@ -19,9 +19,6 @@ use crate::tickets::{ConversationReference, DueTime, Target};
 use crate::time::{Millis, Timestamp};
 use std::sync::Arc;
 
-/// Begins the id of each imported message.
-pub const IMPORTED_MESSAGE_PREFIX: &str = "import-";
-
 pub const MAX_IMPORTS_PER_REQUEST: usize = 100;
 
 /// In one call, and therefore in one append.

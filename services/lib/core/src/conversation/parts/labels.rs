@@ -5,7 +5,6 @@ use super::latest_messages::truncate_preview;
 use super::thread::Thread;
 use crate::conversation::command::LabelsCommand;
 use crate::conversation::event::{Decision, Event, EventBody};
-use crate::conversation::values::email_facts::SUBJECT;
 use crate::conversation::values::{
     CommandError, CompanyFacts, OPENING_MESSAGE_SEQ, SUBJECT_ATTRIBUTE,
 };
@@ -178,7 +177,7 @@ impl ConversationLabels {
         match &event.body {
             EventBody::Message { origin: Some(origin), .. } if event.seq == OPENING_MESSAGE_SEQ => {
                 self.subject =
-                    origin.data.get(SUBJECT).map(truncate_preview).or(self.subject.take());
+                    origin.email.find_subject().map(truncate_preview).or(self.subject.take());
             }
             EventBody::SubjectChanged { subject, .. } => {
                 self.subject = (!subject.is_empty()).then(|| subject.clone());

@@ -13,7 +13,6 @@ use super::start::StartFacts;
 use crate::addresses::{ClaimedAddress, CustomerAddress, SenderCheck};
 use crate::conversation::command::ReadersCommand;
 use crate::conversation::event::{Decision, Event, EventBody};
-use crate::conversation::values::email_facts::CC;
 use crate::conversation::values::{
     CommandError, ContactDetails, CustomerSignIn, EMAIL_ATTRIBUTE, MessageOrigin,
     OPENING_MESSAGE_SEQ, QueuedReason, Recipients, check_contact_details, is_messenger,
@@ -467,7 +466,7 @@ fn may_change_readers(event: &Event) -> bool {
         EventBody::CustomerIdentified { .. } => event.seq > OPENING_MESSAGE_SEQ,
         EventBody::BlindCopiesSent { .. } | EventBody::TranscriptRequested { .. } => true,
         // "Reply to all" quotes our email to the others.
-        body => !body.origin_fact(CC).is_empty(),
+        body => body.email_facts().is_some_and(|email| !email.cc.is_empty()),
     }
 }
 

@@ -1,38 +1,37 @@
-//! The keys of an email's `MessageOrigin::data`, and the facts that rules and search take from
-//! them.
+//! The parts of an email besides its text, and the facts that rules take from a first email.
 
 use crate::addresses::VerifiedAddress;
+use crate::email_address::EmailAddress;
+use crate::ids::AttachmentId;
 use std::borrow::Cow;
 use std::sync::Arc;
 
-pub const SUBJECT: &str = "subject";
+/// `channels.proto` explains the fields. All are empty for a message that is no email.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct EmailFacts {
+    pub subject: Arc<str>,
+    pub folded_text: Arc<str>,
+    pub to: Option<EmailAddress>,
+    pub cc: Vec<EmailAddress>,
+    /// The writer's name, if somebody in Cc has written instead of the customer. It may be empty.
+    pub colleague: Option<Arc<str>>,
+    /// The address in From, if the sender comes from Reply-To.
+    pub sent_by: Option<Arc<str>>,
+    pub original_id: Option<AttachmentId>,
+    pub html_id: Option<AttachmentId>,
+    pub inline_picture_ids: Vec<AttachmentId>,
+}
 
-/// The end of the text, which looks like quoted history or a signature.
-pub const FOLDED: &str = "folded";
+impl EmailFacts {
+    pub fn find_subject(&self) -> Option<&Arc<str>> {
+        (!self.subject.is_empty()).then_some(&self.subject)
+    }
 
-/// The id of the file with the email's source.
-pub const ORIGINAL: &str = "original";
-
-/// The id of the file with the email's sanitised HTML.
-pub const HTML: &str = "html";
-
-/// The ids of the attachments that the HTML shows, with spaces between them.
-pub const INLINE_PICTURES: &str = "inline_pictures";
-
-/// These files belong to the message like its attachments.
-pub const FILE_FACTS: [&str; 2] = [ORIGINAL, HTML];
-
-/// The site's address to which the sender has written.
-pub const TO: &str = "to";
-
-/// The other recipients, with spaces between them.
-pub const CC: &str = "cc";
-
-/// The writer's name, if somebody in Cc has written instead of the customer.
-pub const COLLEAGUE: &str = "colleague";
-
-/// The address in From, if the sender comes from Reply-To.
-pub const SENT_BY: &str = "sent_by";
+    /// `None` if the customer has written, or a colleague without a name.
+    pub fn colleague_name(&self) -> Option<&str> {
+        self.colleague.as_deref().filter(|name| !name.is_empty())
+    }
+}
 
 /// The names under which rules find the sender of a first email, and its domain.
 pub(crate) const SENDER_ATTRIBUTES: [&str; 2] = ["sender", "sender_domain"];

@@ -1,10 +1,12 @@
 //! The parts of a message besides its text, and the other lines of a thread.
 
+use super::email_facts::EmailFacts;
+use super::messenger_facts::MessageReferral;
 use crate::addresses::{CustomerAddress, SenderCheck};
 use crate::ids::{AttachmentId, ClientMsgId, Seq};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Directly after `Started`, so it belongs to the command that has started the conversation.
@@ -77,6 +79,15 @@ pub struct LateFile {
     pub size: u64,
 }
 
+/// Why a message has less than its sender has sent. `channels.proto` explains the reasons.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum MessageOmission {
+    TextShortened,
+    TooLarge,
+    TooComplex,
+    FilesRejected,
+}
+
 /// Where a message came from. `channels.proto` explains the fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MessageOrigin {
@@ -88,8 +99,12 @@ pub struct MessageOrigin {
     pub sender_check: SenderCheck,
     /// The sender has started several conversations in a row that no agent has taken.
     pub may_be_robot: bool,
-    /// Texts and files that only this channel has, such as a subject.
-    pub data: BTreeMap<Arc<str>, Arc<str>>,
+    pub email: EmailFacts,
+    pub omissions: BTreeSet<MessageOmission>,
+    pub edited_external_id: Option<Arc<str>>,
+    /// `Seq::ZERO` if the quoted message is not among the latest events.
+    pub quoted_seq: Option<Seq>,
+    pub referral: Option<Box<MessageReferral>>,
     pub is_from_machine: bool,
     pub is_restored: bool,
     pub folds_new_words: bool,
@@ -103,26 +118,18 @@ pub struct MessageOrigin {
 }
 
 impl MessageOrigin {
-    /// Keeps the sender and the named keys of `data`, and drops all else about the message.
+    /// Keeps the sender and the channel's ids, and drops all else about the message.
     #[must_use]
-    pub fn reduced_to(&self, keys: &[&str]) -> Self {
-        let mut data = self.data.clone();
-        data.retain(|key, _| keys.contains(&&**key));
-
+    pub fn without_content(&self) -> Self {
         Self {
             channel: self.channel.clone(),
             external_id: self.external_id.clone(),
+            edited_external_id: self.edited_external_id.clone(),
             sender: self.sender.clone(),
             sender_check: self.sender_check,
             may_be_robot: self.may_be_robot,
-            data,
             ..Self::default()
         }
-    }
-
-    /// Empty if the key is absent.
-    pub fn fact(&self, key: &str) -> &str {
-        self.data.get(key).map_or("", |value| value)
     }
 
     /// `None` for a form.

@@ -1,10 +1,25 @@
-//! The names under which a conversation records what happens in a messenger.
+//! The parts that only a message from a messenger has.
 
-/// A key of `MessageOrigin::data`: the `seq` of the quoted message. The API has a typed field for
-/// it, and one for the referral.
-pub const QUOTED_SEQ_KEY: &str = "quoted_seq";
+use serde::{Deserialize, Serialize};
 
-pub const REFERRAL_KEYS: [&str; 4] = ["referral", "referral_id", "referral_title", "referral_url"];
+/// The product or advertisement from which a customer writes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MessageReferral {
+    pub source: ReferralSource,
+    /// The platform's id. It may be empty, like the title and the URL.
+    pub id: String,
+    pub title: String,
+    pub url: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ReferralSource {
+    Product,
+    Ad,
+    /// A post, or a link that opens the chat.
+    Link,
+}
 
 /// False for the channels that Frontdesk has without an adapter.
 pub fn is_messenger(channel: &str) -> bool {

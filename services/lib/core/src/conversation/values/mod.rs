@@ -6,7 +6,7 @@ mod assistant;
 pub(super) mod assistant_texts;
 mod customer;
 mod delivery;
-pub mod email_facts;
+pub(super) mod email_facts;
 mod error;
 mod input_checks;
 mod links;
@@ -35,15 +35,16 @@ pub use delivery::{
     DeliveryResult, DeliveryState, MAX_COPIES, MessageDelivery, MessengerPart, Recipients,
     ReplyContent, SENDING_PATIENCE, ScheduledReply, SendTime,
 };
+pub use email_facts::EmailFacts;
 pub use error::CommandError;
 pub(crate) use input_checks::{check_contact_details, check_message_content, check_start_request};
 pub use input_checks::{check_subject, is_valid_channel_name};
 pub use links::{GroupStep, LinkKind, LinkedConversation, NewLink};
 pub use messages::{
-    Activity, Attachment, LateFile, MessageIntent, MessageOrigin, MessageSource,
+    Activity, Attachment, LateFile, MessageIntent, MessageOmission, MessageOrigin, MessageSource,
     OPENING_MESSAGE_SEQ, PressedButton, RuleVariant, VisitedPages,
 };
-pub use messenger_facts::{QUOTED_SEQ_KEY, REFERRAL_KEYS, is_messenger};
+pub use messenger_facts::{MessageReferral, ReferralSource, is_messenger};
 pub use openings::{
     AcceptedInvitation, ConversationHistory, CopiedMessage, HistoricMessage, ImportRun,
     LinkedOpening, ReceivedMessage, StaffOpening, StartRequest,

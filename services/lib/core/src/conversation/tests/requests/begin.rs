@@ -126,7 +126,7 @@ fn email_is_judged_with_its_subject_and_its_folded_words() {
     ] {
         let mut chat = resolved_with("Done");
         let mut email = ReceivedMessage { text: text.into(), ..received_email("second") };
-        email.origin.data = [("subject".into(), subject.into())].into();
+        email.origin.email.subject = subject.into();
         email.origin.folds_new_words = folds_new_words;
 
         chat.run_command(&visitor_origin(), &Command::ReceiveMessage(email.into()));
