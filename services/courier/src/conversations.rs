@@ -28,7 +28,7 @@ pub(crate) fn hash_fields(fields: &[&[u8]]) -> String {
 
 /// The ids of other systems may be too long for a client message id.
 pub(crate) fn hashed_message_id(word: &str, fields: &[&[u8]]) -> ClientMsgId {
-    format!("{word}:{}", hash_fields(fields)).parse().expect("a word and 32 digits are a valid id")
+    ClientMsgId::derived(format_args!("{word}:{}", hash_fields(fields)))
 }
 
 pub(crate) fn visitor_origin(site: &SiteId, visitor: VisitorId, name: &str) -> Origin {

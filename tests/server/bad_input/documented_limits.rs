@@ -106,11 +106,14 @@ async fn invalid_ids_and_sizes_are_rejected() {
         expect_invalid(&mut connection, request).await;
     }
 
-    for invalid_id in [String::new(), "x".repeat(65), "a\0b".into(), "a\n".into(), "echo:1".into()]
+    for invalid_id in
+        [String::new(), "x".repeat(65), "a\0b".into(), "a\n".into(), "~again:1".into()]
     {
         let request =
             SendMessage { client_msg_id: invalid_id, ..new_message(&id, "without a name") };
-        expect_invalid(&mut connection, Request::Send(request)).await;
+        expect_invalid(&mut connection, Request::Send(request.clone())).await;
+        let start = StartConversation { first_message: Some(request), ..Default::default() };
+        expect_invalid(&mut connection, Request::Start(start)).await;
     }
     let page = GetHistory { conversation_id: id.clone(), limit: 201, ..GetHistory::default() };
     expect_invalid(&mut connection, Request::GetHistory(page)).await;

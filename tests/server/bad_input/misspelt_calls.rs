@@ -25,7 +25,7 @@ async fn rejected_call_names_its_field_and_changes_nothing() {
         ("SearchConversations", json!({ "tags": "late" }), "tags"),
         (
             "CreateMessage",
-            json!({ "conversationId": chat.conversation_id, "requestId": "echo:1" }),
+            json!({ "conversationId": chat.conversation_id, "requestId": "~again:1" }),
             "request",
         ),
     ] {

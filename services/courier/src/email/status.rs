@@ -60,8 +60,7 @@ pub(super) struct EmailStatus {
 
 impl EmailStatus {
     pub(super) fn of_outgoing_email(kind: EmailKind, seq: Seq, state: EmailState) -> Self {
-        let id = format!("mail:{kind}.{seq}.{state}");
-        let id = id.parse().expect("three words and a number are a valid id");
+        let id = ClientMsgId::derived(format_args!("mail:{kind}.{seq}.{state}"));
         Self {
             id,
             kind,
@@ -82,7 +81,7 @@ impl EmailStatus {
     /// Gives each copy of one email its own id. An erasure keeps ids, so `mark` must name nobody.
     pub(super) fn with_mark(self, mark: &str) -> Self {
         let id = format!("{}.{:.16}", self.id.as_str(), hash_fields(&[mark.as_bytes()]));
-        Self { id: id.parse().expect("it has at most 60 bytes"), ..self }
+        Self { id: id.parse().expect("it has at most 61 bytes"), ..self }
     }
 
     pub(super) fn with_problem(self, problem: EmailProblem, reason: &str) -> Self {

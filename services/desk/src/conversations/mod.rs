@@ -20,7 +20,7 @@ use frontdesk_core::conversation::{
     StartRequest, check_subject, is_valid_channel_name,
 };
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::ids::{ConversationId, VisitorId};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, VisitorId};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
 use frontdesk_desk_core::customers::CustomerFacts;
 use frontdesk_desk_core::site::SiteConfig;
@@ -109,7 +109,7 @@ async fn start_conversation(
     }
 
     let NewVisitor { id, name, address, signed_in } = choose_visitor(call, request).await?;
-    let client_msg_id = "first-message".parse()?;
+    let client_msg_id = ClientMsgId::derived("first-message");
     let text = request.text.as_str().into();
     start.customer = signed_in;
     let attachments = take_draft_files(call, conversation, &request.attachment_ids).await?;
@@ -180,7 +180,8 @@ async fn write_in_messenger(
         request.to.trim().to_owned()
     };
 
-    start.first_message = Some(("first-message".parse()?, request.text.as_str().into()));
+    start.first_message =
+        Some((ClientMsgId::derived("first-message"), request.text.as_str().into()));
     let opening = StaffOpening {
         author: call.caller.to_participant(),
         start,

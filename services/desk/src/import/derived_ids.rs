@@ -8,8 +8,6 @@ use uuid::Uuid;
 /// In an export, the `external_id` of a conversation that began here is this and its id.
 pub(crate) const EXPORTED_ID_PREFIX: &str = "frontdesk:";
 
-const IMPORTED_MESSAGE_PREFIX: &str = "import-";
-
 /// A UUID of version 8, which no client may choose for a conversation.
 pub(crate) fn derive_uuid(site: &SiteId, kind: &str, key: &str) -> Uuid {
     hash_to_uuid(&format!("import {kind} {site} {key}"))
@@ -17,9 +15,10 @@ pub(crate) fn derive_uuid(site: &SiteId, kind: &str, key: &str) -> Uuid {
 
 /// A hash, because ids outlast an erasure. A result maps to itself, so an export keeps its ids.
 pub(crate) fn imported_message_id(external_id: &str) -> ClientMsgId {
-    let own = external_id.strip_prefix(IMPORTED_MESSAGE_PREFIX).and_then(|id| id.parse().ok());
-    let id: Uuid = own.unwrap_or_else(|| hash_to_uuid(external_id));
-    format!("{IMPORTED_MESSAGE_PREFIX}{id}").parse().expect("it has 43 bytes")
+    let from_uuid = |id: Uuid| ClientMsgId::derived(format_args!("import:{id}"));
+    let own = external_id.rsplit(':').next().and_then(|id| id.parse().ok()).map(from_uuid);
+    own.filter(|own| own.as_str() == external_id)
+        .unwrap_or_else(|| from_uuid(hash_to_uuid(external_id)))
 }
 
 /// For an event that no import has written.

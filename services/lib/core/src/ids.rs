@@ -159,12 +159,31 @@ pub fn slug_problem(s: &str) -> Option<&'static str> {
 }
 
 /// The sender's own id of a message, 1–64 bytes. It makes retries safe (promise P3 of the README).
+///
+/// The server derives ids too, for example so that a reply which two agents resend leaves once. A
+/// client who could take such an id first would suppress that message. So each derived id begins
+/// with `~`, and no client may choose one that does. `parse` accepts both, and is for stored ids.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
 #[serde(transparent)]
 pub struct ClientMsgId(Arc<str>);
 
 impl ClientMsgId {
     pub const MAX_BYTES: usize = 64;
+    const DERIVED_MARK: char = '~';
+
+    /// An id that the server makes itself. `name` must have at most 63 bytes and no control
+    /// character, so it must never contain text from outside.
+    pub fn derived(name: impl fmt::Display) -> Self {
+        format!("{}{name}", Self::DERIVED_MARK).parse().expect("a derived id is short and plain")
+    }
+
+    /// Reads the id that a client has chosen for a message, a note or a request.
+    pub fn from_client(text: &str) -> Result<Self, InvalidId> {
+        if text.starts_with(Self::DERIVED_MARK) {
+            return Err(InvalidId { id_kind: "client_msg_id", problem: "must not begin with ~" });
+        }
+        text.parse()
+    }
 
     pub fn as_str(&self) -> &str {
         &self.0
@@ -276,6 +295,15 @@ mod tests {
             assert!(id.parse::<ClientMsgId>().is_err(), "{id:?}");
         }
         assert!("ä 1/😀".parse::<ClientMsgId>().is_ok());
+    }
+
+    #[test]
+    fn client_cannot_choose_a_derived_message_id() {
+        let derived = ClientMsgId::derived("again:3");
+
+        assert!(ClientMsgId::from_client(derived.as_str()).is_err());
+        assert_ne!(ClientMsgId::from_client("again:3").unwrap(), derived);
+        assert_eq!(derived.as_str().parse(), Ok(derived));
     }
 
     #[test]

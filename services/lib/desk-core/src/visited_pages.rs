@@ -5,6 +5,7 @@ use crate::identity::page_origins::parse_page_url;
 use crate::page_input::PageInputCorrector;
 use crate::site::SiteConfig;
 use frontdesk_core::conversation::VisitedPages;
+use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::text::cut_to_bytes;
 use uuid::Uuid;
 
@@ -31,6 +32,6 @@ pub fn clean_visited_pages(
     let latest = &pages[pages.len().saturating_sub(MAX_PAGES_AT_ONCE)..];
     let mut urls: Vec<String> = latest.iter().filter_map(clean).collect();
     urls.dedup();
-    let client_msg_id = format!("pages:{id}").parse().ok()?;
+    let client_msg_id = ClientMsgId::derived(format_args!("pages:{id}"));
     (!urls.is_empty()).then(|| Box::new(VisitedPages { client_msg_id, urls }))
 }

@@ -1,7 +1,7 @@
 //! Offers a call as an ordinary reply, so that every channel carries its link. Only an agent who
 //! may reply can therefore call.
 
-use super::conversation_changes::{admit_change, create_message, submit_command};
+use super::conversation_changes::{admit_change, send_reply, submit_command};
 use super::table::GatewayHandlers;
 use crate::api::calls::{Call, PublicCall};
 use frontdesk_core::limits::Resource;
@@ -33,10 +33,8 @@ async fn offer_call(
 
     if new_agent.is_some() {
         let text = append_secret(&text, &state.customer.secret);
-        let request_id = state.event_id("call_link").as_str().into();
-        let message =
-            v1::CreateMessageRequest { conversation_id, text, request_id, ..Default::default() };
-        let sent = create_message(&call, message).await;
+        let message = v1::CreateMessageRequest { conversation_id, text, ..Default::default() };
+        let sent = send_reply(&call, message, state.event_id("call_link"), None).await;
         if sent.as_ref().is_err_and(|error| !error.is_retryable()) {
             desk.withdraw_call(&state.agent.secret).await?;
         }

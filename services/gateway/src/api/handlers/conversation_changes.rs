@@ -5,7 +5,6 @@ use super::conversations::{read_events, state_with_customer_name};
 use super::table::GatewayHandlers;
 use crate::api::calls::Call;
 use crate::identity::queue_limit::load_readable_summary;
-use crate::live::requests::common::parse_reply_id;
 use crate::live::requests::conversation_editor::ConversationChange;
 use crate::live::requests::guests::notify_mentioned_agents;
 use crate::live::requests::message_files::MessageFiles;
@@ -59,12 +58,7 @@ pub(super) fn add_handlers(GatewayHandlers { signed_in, .. }: &mut GatewayHandle
     );
 
     signed_in.add(change_several);
-    signed_in.add(|call: Call, request: v1::CreateMessageRequest| async move {
-        let sent = create_message(&call, request.clone()).await?;
-        check_repetition(&call, &sent, Audience::Public, &request.text, &request.attachment_ids)
-            .await
-            .map(|()| sent)
-    });
+    signed_in.add(create_message);
     signed_in.add(resend_message);
     signed_in.add(create_note);
     signed_in.add(update_note);
@@ -184,20 +178,25 @@ async fn commands_of_update(
     Ok(commands)
 }
 
-pub(super) async fn create_message(
-    call: &Call,
+async fn create_message(
+    call: Call,
     request: v1::CreateMessageRequest,
 ) -> Result<v1::Sent, ApiError> {
-    send_reply(call, request, None).await
+    let client_msg_id = message_id(&request.request_id)?;
+    let sent = send_reply(&call, request.clone(), client_msg_id, None).await?;
+    check_repetition(&call, &sent, Audience::Public, &request.text, &request.attachment_ids)
+        .await?;
+    Ok(sent)
 }
 
-async fn send_reply(
+/// `client_msg_id` replaces the request's `request_id`, which cannot hold a derived id.
+pub(super) async fn send_reply(
     call: &Call,
     request: v1::CreateMessageRequest,
+    client_msg_id: ClientMsgId,
     resent_seq: Option<Seq>,
 ) -> Result<v1::Sent, ApiError> {
     let id = request.conversation_id.parse()?;
-    let client_msg_id = message_id(&request.request_id)?;
     let summary = call.as_editor().load_summary_of_site(id).await?;
     // The owner lets a reply pick only a conversation that takes no capacity.
     if summary.phase.is_live() && summary.assignee.is_none() && !call.caller().is_bot {
@@ -254,11 +253,11 @@ async fn resend_message(
         is_template: reply.source() == v1::MessageSource::Template,
         text: reply.text,
         attachment_ids: reply.attachments.into_iter().map(|file| file.id).collect(),
-        seen_seq: 0,
-        // Every agent gets the same id, so the reply leaves once even if two of them ask.
-        request_id: format!("again:{seq}"),
+        ..Default::default()
     };
-    send_reply(&call, request, Some(Seq::new(seq))).await
+    // Every agent gets the same id, so the reply leaves once even if two of them ask.
+    let client_msg_id = ClientMsgId::derived(format_args!("again:{seq}"));
+    send_reply(&call, request, client_msg_id, Some(Seq::new(seq))).await
 }
 
 async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::Sent, ApiError> {
@@ -385,7 +384,7 @@ pub(super) async fn check_repetition(
 
 pub(super) fn message_id(request_id: &str) -> Result<ClientMsgId, ApiError> {
     let id = if request_id.is_empty() { Uuid::now_v7().to_string() } else { request_id.into() };
-    parse_reply_id("request_id", &id)
+    ClientMsgId::from_client(&id).map_err(|error| ApiError::invalid_field("request_id", error))
 }
 
 /// For a change whose audit entry only the method's rule names.

@@ -11,9 +11,7 @@ use crate::live::delivery::following;
 use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::frames::codec::history_event_to_push;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{
-    Attachment, Command, ConversationPhase, MessageSource, SCHEDULED_PREFIX,
-};
+use frontdesk_core::conversation::{Attachment, Command, ConversationPhase, MessageSource};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_desk_core::audit::AuditAction;
@@ -66,7 +64,7 @@ pub(crate) fn submit_message(
     attachments: Vec<Attachment>,
     trace: Option<TraceContext>,
 ) -> Result<PendingMessage, ApiError> {
-    let client_msg_id = parse_reply_id("client_msg_id", &send.client_msg_id)?;
+    let client_msg_id = ClientMsgId::from_client(&send.client_msg_id)?;
     let previous_message = Some(send.previous_client_msg_id.as_str()).filter(|id| !id.is_empty());
     let command = Command::Send {
         client_msg_id: client_msg_id.clone(),
@@ -78,14 +76,6 @@ pub(crate) fn submit_message(
         resent_seq: None,
     };
     Ok(PendingMessage::submit_message_command(client, conversation, client_msg_id, command, trace))
-}
-
-/// The server looks up echoes and scheduled replies by their ids, so a client must not take one.
-pub(crate) fn parse_reply_id(field: &str, id: &str) -> Result<ClientMsgId, ApiError> {
-    if let Some(prefix) = ["echo:", SCHEDULED_PREFIX].into_iter().find(|it| id.starts_with(*it)) {
-        return Err(ApiError::invalid_field(field, format!("must not begin with {prefix}")));
-    }
-    id.parse::<ClientMsgId>().map_err(|error| ApiError::invalid_field(field, error))
 }
 
 /// Follows a conversation after a cursor.

@@ -52,7 +52,7 @@ impl NewConversation {
                         .into(),
                 ));
             }
-            Some(m) => Some((m.client_msg_id.parse()?, m.text.into())),
+            Some(m) => Some((ClientMsgId::from_client(&m.client_msg_id)?, m.text.into())),
             None => None,
         };
         Ok(Self { id, request: r, first_message })

@@ -95,7 +95,7 @@ pub(super) fn leave_or_dismiss_guest(
 pub(super) fn add_private_note(client: &Arc<ConnectedClient>, r: v1::AddNote) -> RequestResult {
     client.require_agent_or_supervisor()?;
     let id: ConversationId = r.conversation_id.parse()?;
-    let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
+    let client_msg_id = ClientMsgId::from_client(&r.client_msg_id)?;
     let text: Arc<str> = r.text.into();
     let translated_seq = r.translated_seq.map(Seq::new);
     let translation_language = r.translation_language.map(Arc::from);

@@ -1,7 +1,6 @@
 //! Answers to questions, and macros. The conversation's owner carries out all actions.
 
 use super::agent_lookup;
-use super::common::parse_reply_id;
 use super::execution::{RequestExecution, RequestResult};
 use super::request_scopes::address_change_by_link_error;
 use super::submission::submit_for_sent;
@@ -32,7 +31,7 @@ pub(super) fn send_answer(
         return Err(ApiError::InvalidArgument("an answer cannot have attachments".into()));
     }
 
-    let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
+    let client_msg_id = ClientMsgId::from_client(&r.client_msg_id)?;
     let previous_message = Some(r.previous_client_msg_id.as_str()).filter(|id| !id.is_empty());
     let id = r.conversation_id.parse()?;
     let answer = answer_input_from_proto(answer);
@@ -102,7 +101,7 @@ async fn load_question(
 
 pub(super) fn run_macro(client: &ConnectedClient, r: v1::RunMacro) -> RequestResult {
     client.require_agent_or_supervisor()?;
-    let client_msg_id = parse_reply_id("client_msg_id", &r.client_msg_id)?;
+    let client_msg_id = ClientMsgId::from_client(&r.client_msg_id)?;
     let command = Command::RunMacro {
         client_msg_id: client_msg_id.clone(),
         name: r.name.into(),

@@ -30,7 +30,7 @@ pub(super) async fn check_conversation_and_audit_action(
 pub(super) fn send_whisper(client: &Arc<ConnectedClient>, r: v1::SendWhisper) -> RequestResult {
     client.require_supervisor()?;
     let id: ConversationId = r.conversation_id.parse()?;
-    let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
+    let client_msg_id = ClientMsgId::from_client(&r.client_msg_id)?;
     let client = client.clone();
     Ok(RequestExecution::ordered_start(async move {
         check_conversation_and_audit_action(&client, id, AuditAction::WHISPER, json!({})).await?;

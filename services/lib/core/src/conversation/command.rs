@@ -69,16 +69,14 @@ impl Command {
 
     /// For the parent of a side conversation. The answer is the message `seq` of `conversation_id`.
     pub fn for_forward_answer(conversation_id: ConversationId, seq: Seq) -> Self {
-        let client_msg_id =
-            format!("side:{conversation_id}:{seq}").parse().expect("it has at most 52 bytes");
+        let client_msg_id = ClientMsgId::derived(format_args!("side:{conversation_id}:{seq}"));
         Self::RecordForwardAnswer { client_msg_id, conversation_id }
     }
 
     /// The words in a recording of this message. They are empty if the speech model gave none.
     pub fn for_transcription(message_seq: Seq, attachment_id: AttachmentId, words: &str) -> Self {
-        let client_msg_id = format!("words:{message_seq}:{attachment_id}")
-            .parse()
-            .expect("it has at most 60 bytes");
+        let client_msg_id =
+            ClientMsgId::derived(format_args!("words:{message_seq}:{attachment_id}"));
         let text = cut_to_bytes(words, MAX_TRANSCRIPTION_BYTES).into();
         Self::RecordTranscription { client_msg_id, message_seq, attachment_id, text }
     }
@@ -95,7 +93,7 @@ impl Command {
             (QuestionKind::Score, 0..=10) => "private_score",
             _ => return Err(CommandError::Invalid("the score is not on the survey's scale")),
         };
-        let client_msg_id = format!("{name}:{occasion}:{score}").parse().expect("a message id");
+        let client_msg_id = ClientMsgId::derived(format_args!("{name}:{occasion}:{score}"));
         Ok(Self::RatePrivately { client_msg_id, kind, score })
     }
 

@@ -74,7 +74,6 @@ pub use parts::readers::ReaderHistory;
 pub use parts::request::{
     AutomationHold, AutomationStep, Exchange, Request, RequestClocks, RequestParts, Turn,
 };
-pub use parts::scheduled_replies::SCHEDULED_PREFIX;
 pub use reactions::action_texts::ActionLinkTexts;
 pub use state::Conversation;
 pub use summary::disclosure::{Disclosure, VerifiedCustomer};

@@ -221,7 +221,7 @@ impl TrialChat {
 }
 
 fn message_id(number: usize) -> ClientMsgId {
-    format!("trial-{number}").parse().expect("a word and a number are a valid id")
+    ClientMsgId::derived(format_args!("trial:{number}"))
 }
 
 /// The texts that the page of a trial shows. `None` unless the model or an action has taken a step.

@@ -48,7 +48,7 @@ impl DeliveryRecord {
             Some(_) => format!("part:{first_seq}.{part}"),
             None => format!("{state}:{first_seq}.{seq}.{part}.{reply_to}.{problem:.10}"),
         };
-        id.parse().expect("two words and four numbers are a valid id")
+        ClientMsgId::derived(id)
     }
 
     pub(super) fn to_step(&self, channel: &str) -> DeliveryAttempt {

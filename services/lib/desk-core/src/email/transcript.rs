@@ -3,6 +3,7 @@
 
 use frontdesk_core::conversation::{Command, CommandError, ConversationSummary, Event, EventBody};
 use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::principal::{Participant, UserRole};
 
 /// For one conversation.
@@ -47,7 +48,6 @@ pub fn decide_transcript_request(
     }
 
     // Simultaneous requests get the same id, so they cannot pass the limit together.
-    let id = format!("transcript:{}", earlier_requests.len());
-    let client_msg_id = id.parse().expect("a word and a digit are a valid id");
+    let client_msg_id = ClientMsgId::derived(format_args!("transcript:{}", earlier_requests.len()));
     Ok(Some(Command::RequestTranscript { client_msg_id, email: to.into() }))
 }

@@ -197,7 +197,7 @@ impl VoiceCallState {
 
     /// The same for each repetition of a step, so that the journal stores it once.
     pub fn event_id(&self, step: &str) -> ClientMsgId {
-        format!("{step}:{}", self.offered_at.as_millis()).parse().expect("the step is short")
+        ClientMsgId::derived(format_args!("{step}:{}", self.offered_at.as_millis()))
     }
 
     /// The command that records the offer in the conversation.

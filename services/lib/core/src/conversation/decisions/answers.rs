@@ -45,8 +45,7 @@ pub(crate) fn events_for_rate_command(
         return Ok(vec![rated]);
     }
 
-    let id = format!("rating-{}", conversation.head.public_head_seq());
-    let id = id.parse().expect("a word and a number are a valid id");
+    let id = ClientMsgId::derived(format_args!("rating:{}", conversation.head.public_head_seq()));
     let answer = unasked_survey_answer(id, QuestionKind::Stars, score.into(), comment);
     Ok(reopen_for_wish(conversation, vec![answer, rated], true))
 }

@@ -207,10 +207,7 @@ pub(crate) fn find_resend_by_colleague(
     let Command::Send { client_msg_id, resent_seq: Some(_), .. } = command else { return None };
     by.agent_id()?;
 
-    let (seq, at) = conversation
-        .head
-        .recent_messages()
-        .find_of_other_sender(conversation.visitor().id, client_msg_id)?;
+    let (seq, at) = conversation.head.recent_messages().find_of_any_sender(client_msg_id)?;
     Some(CommandOutcome::Sent { seq, at, duplicate: true })
 }
 

@@ -16,7 +16,7 @@ use crate::conversation::values::{
     StartRequest, check_message_content,
 };
 use crate::email_address::EmailAddress;
-use crate::ids::{AttachmentId, ConversationId, Seq};
+use crate::ids::{AttachmentId, ClientMsgId, ConversationId, Seq};
 use crate::messages::escape_markdown;
 use crate::opening_hours::NamedTimeZone;
 use crate::principal::{Origin, Participant, ParticipantKind};
@@ -238,9 +238,9 @@ impl LinkedOpening {
         of_visitor.extend(self.email.clone().map(to_contact).map(EventBody::ContactProvided));
         for copy in &self.messages {
             check_message_content(&copy.text, &copy.attachments)?;
-            let id = format!("copy:{}", copy.original_seq.unwrap_or(Seq::ZERO));
+            let original_seq = copy.original_seq.unwrap_or(Seq::ZERO);
             let body = EventBody::Message {
-                client_msg_id: id.parse().expect("a word and a number are a valid id"),
+                client_msg_id: ClientMsgId::derived(format_args!("copy:{original_seq}")),
                 text: copy.text.clone(),
                 attachments: copy.attachments.clone(),
                 question: None,

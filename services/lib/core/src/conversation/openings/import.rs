@@ -11,7 +11,7 @@ use crate::conversation::values::{
     AssistantOutcome, CommandError, ConversationHistory, HistoricMessage, ImportRun, MessageIntent,
     Outcome, QueuedReason, WakesOn, check_message_content,
 };
-use crate::ids::{ConversationId, Seq};
+use crate::ids::{ClientMsgId, ConversationId, Seq};
 use crate::principal::{Origin, Participant};
 use crate::protocol_limits::MAX_SNOOZE_TIME;
 use crate::rules::QuestionKind;
@@ -190,7 +190,7 @@ fn event_for_nps(score: u32) -> Result<EventBody, CommandError> {
     if score > 10 {
         return Err(CommandError::Invalid("nps must be from 0 to 10"));
     }
-    let id = "import-nps".parse().expect("a message id");
+    let id = ClientMsgId::derived("import-nps");
     Ok(unasked_survey_answer(id, QuestionKind::Score, score, ""))
 }
 

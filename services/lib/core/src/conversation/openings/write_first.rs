@@ -10,7 +10,7 @@ use crate::conversation::values::email_facts::subject_with_text;
 use crate::conversation::values::{
     CommandError, QueuedReason, SUBJECT_ATTRIBUTE, StaffOpening, WakesOn,
 };
-use crate::ids::ConversationId;
+use crate::ids::{ClientMsgId, ConversationId};
 use crate::principal::{Origin, ParticipantKind};
 use crate::rules::RuleEngine;
 use crate::tickets::ConversationReference;
@@ -67,7 +67,7 @@ impl StaffOpening {
     /// It shares a commit with the message, so the courier never finds one without the other.
     fn event_for_recipient(&self) -> Option<EventBody> {
         Some(EventBody::MessengerAddressChanged {
-            client_msg_id: "recipient".parse().expect("a word is a valid id"),
+            client_msg_id: ClientMsgId::derived("recipient"),
             opening_channel: Some(self.start.channel.clone()?),
             address: self.recipient.as_deref()?.into(),
         })

@@ -95,8 +95,7 @@ impl JournalHead {
         text: Arc<str>,
         part: Option<QuestionPart>,
     ) -> EventBody {
-        let id = format!("rule-{}", self.head_seq.next());
-        let id = id.parse().expect("a word and a number are a valid id");
+        let id = ClientMsgId::derived(format_args!("rule:{}", self.head_seq.next()));
         EventBody::text_message(id, text, part).with_source(Some(MessageSource::Rule))
     }
 

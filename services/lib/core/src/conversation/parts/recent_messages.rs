@@ -88,13 +88,10 @@ impl RecentMessageIds {
             .map(|(_, seq, at)| (seq, at))
     }
 
-    pub(crate) fn find_of_other_sender(
-        &self,
-        excluded: Uuid,
-        id: &ClientMsgId,
-    ) -> Option<(Seq, Timestamp)> {
+    /// Only for a derived id, because two clients may choose the same one.
+    pub(crate) fn find_of_any_sender(&self, id: &ClientMsgId) -> Option<(Seq, Timestamp)> {
         let entries = Vec::<RecentMessage>::from(self.clone());
-        let found = entries.iter().find(|entry| entry.id == *id && entry.sender != excluded)?;
+        let found = entries.iter().find(|entry| entry.id == *id)?;
         Some((found.seq, found.at))
     }
 

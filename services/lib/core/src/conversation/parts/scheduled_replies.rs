@@ -51,12 +51,13 @@ impl UnsentReply {
     }
 }
 
-/// Begins the id of a reply that was scheduled. The id lets a repeated command find the reply, so
-/// the gateway keeps clients from using it.
-pub const SCHEDULED_PREFIX: &str = "scheduled:";
+fn was_scheduled_reply_sent(head: &JournalHead, seq: Seq) -> bool {
+    head.recent_messages().find_of_any_sender(&scheduled_message_id(seq)).is_some()
+}
 
+/// The id lets a repeated command find the reply.
 fn scheduled_message_id(seq: Seq) -> ClientMsgId {
-    format!("{SCHEDULED_PREFIX}{}", seq.get()).parse().expect("it has at most 20 bytes")
+    ClientMsgId::derived(format_args!("scheduled:{seq}"))
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,7 +85,7 @@ impl ScheduledReplies {
                 self.events_for_scheduled_send(head, lifecycle, readers, delivery, *seq)
             }
             ScheduledRepliesCommand::CancelScheduledReply { seq } => {
-                self.events_for_cancelled_reply(head, readers, *seq)
+                self.events_for_cancelled_reply(head, *seq)
             }
         }
     }
@@ -138,7 +139,7 @@ impl ScheduledReplies {
     ) -> Decision {
         let unsent = match self.find_unsent_reply(seq) {
             Some(unsent) => unsent,
-            None if self.was_scheduled_reply_sent(head, readers, seq) => return Ok(vec![]),
+            None if was_scheduled_reply_sent(head, seq) => return Ok(vec![]),
             None => return Err(CommandError::InvalidState("no such reply is scheduled")),
         };
         lifecycle.check_not_resolved()?;
@@ -170,15 +171,10 @@ impl ScheduledReplies {
         Ok(bodies)
     }
 
-    pub(crate) fn events_for_cancelled_reply(
-        &self,
-        head: &JournalHead,
-        readers: &Readers,
-        seq: Seq,
-    ) -> Decision {
+    pub(crate) fn events_for_cancelled_reply(&self, head: &JournalHead, seq: Seq) -> Decision {
         match self.find_unsent_reply(seq) {
             Some(_) => Ok(vec![EventBody::ReplyStopped { seq, held: false }]),
-            None if self.was_scheduled_reply_sent(head, readers, seq) => {
+            None if was_scheduled_reply_sent(head, seq) => {
                 Err(CommandError::InvalidState("the reply has already been sent"))
             }
             None => Ok(vec![]),
@@ -269,11 +265,6 @@ impl ScheduledReplies {
 
     fn find_unsent_reply(&self, seq: Seq) -> Option<&UnsentReply> {
         self.unsent_replies().find(|unsent| unsent.seq == seq)
-    }
-
-    fn was_scheduled_reply_sent(&self, head: &JournalHead, readers: &Readers, seq: Seq) -> bool {
-        let id = scheduled_message_id(seq);
-        head.recent_messages().find_of_other_sender(readers.visitor().id, &id).is_some()
     }
 
     /// The timer sends a reply in its author's name.

@@ -181,7 +181,7 @@ impl ModelStepRecord {
     /// A step that has only its name so far. `id` must be new.
     pub fn new(id: Uuid, step: &str) -> Self {
         Self {
-            client_msg_id: format!("step:{id}").parse().expect("a word and a UUID are a valid id"),
+            client_msg_id: ClientMsgId::derived(format_args!("step:{id}")),
             step: step.into(),
             action: String::new(),
             arguments: String::new(),

@@ -185,7 +185,7 @@ fn message_of_a_macro_does_not_undo_its_notify() {
 #[test]
 fn visitor_cannot_repeat_a_message_under_the_id_of_a_rule() {
     let mut chat = ChatWithRules::start(vec![], None);
-    let command = send_command(&format!("rule-{}", chat.conversation.head_seq().next()), "a");
+    let command = send_command(&format!("~rule:{}", chat.conversation.head_seq().next()), "a");
     assert_eq!(chat.run_command(&visitor_origin(), &command), ["a"]);
     assert!(chat.run_command(&visitor_origin(), &command).is_empty());
 }
