@@ -13,6 +13,27 @@ use crate::tickets::{TicketPolicy, TicketSettings};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+/// The look-ups of a type with the fields `queues`, `default_queue` and `calendars`. The desk's
+/// configuration has them too, and must find the same queue and the same hours as the engine.
+#[macro_export]
+macro_rules! queue_lookups {
+    () => {
+        pub fn find_queue(&self, id: &QueueId) -> Option<&QueueConfig> {
+            self.queues.iter().find(|queue| queue.id == *id)
+        }
+
+        /// A queue that was deleted is served like the default queue.
+        pub fn queue_or_default(&self, id: &QueueId) -> Option<&QueueConfig> {
+            self.find_queue(id).or_else(|| self.find_queue(&self.default_queue))
+        }
+
+        /// `None` if the queue is always open.
+        pub fn opening_hours_of_queue(&self, queue: &QueueConfig) -> Option<&Arc<OpeningHours>> {
+            queue.hours.as_ref().and_then(|name| self.calendars.get(name))
+        }
+    };
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EngineConfig {
     pub id: SiteId,
@@ -45,19 +66,7 @@ impl EngineConfig {
         }
     }
 
-    pub fn find_queue(&self, id: &QueueId) -> Option<&QueueConfig> {
-        self.queues.iter().find(|queue| queue.id == *id)
-    }
-
-    /// A queue that was deleted is served like the default queue.
-    pub fn queue_or_default(&self, id: &QueueId) -> Option<&QueueConfig> {
-        self.find_queue(id).or_else(|| self.find_queue(&self.default_queue))
-    }
-
-    /// `None` if the queue is always open.
-    pub fn opening_hours_of_queue(&self, queue: &QueueConfig) -> Option<&Arc<OpeningHours>> {
-        queue.hours.as_ref().and_then(|name| self.calendars.get(name))
-    }
+    queue_lookups!();
 
     /// Everything that a conversation of this site needs for its decisions.
     pub fn build_rule_engine(&self) -> RuleEngine {

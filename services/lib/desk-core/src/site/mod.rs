@@ -315,19 +315,7 @@ impl SiteConfig {
             && self.email.addresses.iter().all(|listed| has_server(&listed.address))
     }
 
-    pub fn find_queue(&self, id: &QueueId) -> Option<&QueueConfig> {
-        self.queues.iter().find(|queue| queue.id == *id)
-    }
-
-    /// A queue that was deleted is served like the default queue.
-    pub fn queue_or_default(&self, id: &QueueId) -> Option<&QueueConfig> {
-        self.find_queue(id).or_else(|| self.find_queue(&self.default_queue))
-    }
-
-    /// The opening hours of a queue; `None`: always open.
-    pub fn opening_hours_of_queue(&self, queue: &QueueConfig) -> Option<&Arc<OpeningHours>> {
-        queue.hours.as_ref().and_then(|name| self.calendars.get(name))
-    }
+    frontdesk_core::queue_lookups!();
 }
 
 /// An uploaded file. Its bytes are in the attachment store.
