@@ -17,12 +17,14 @@ use uuid::Uuid;
 pub(crate) struct TestChats {
     pub(crate) role: Arc<FakeSessions>,
     pub(crate) clock: Arc<TestClock>,
+    pub(crate) calls: Arc<frontdesk_fakes::Calls>,
 }
 
 impl TestChats {
     pub(crate) fn new() -> Self {
         let clock = TestClock::stopped_at(Timestamp::ZERO);
-        Self { role: FakeEngine::new(clock.clone()).sessions, clock }
+        let engine = FakeEngine::new(clock.clone());
+        Self { role: engine.sessions, clock, calls: engine.calls }
     }
 
     pub(crate) fn start_conversation(&self, visitor: VisitorId, email: &str) -> ConversationId {

@@ -53,8 +53,13 @@ async fn merge_conversations(call: ApiCall, request: v1::MergeConversationsReque
         return Err(ApiError::invalid_field("other_conversation_id", "must be another one").into());
     }
 
-    link_both(&call, LinkKind::MergedWith, &own, &other).await?;
+    // A merge that has no room for its links must move nothing, so the links are planned first.
+    let links = plan_links(LinkKind::MergedWith, &own, &other)?;
+    // The courier completes a link after a crash, but it never moves a merged conversation.
     submit_as_caller(&call, other.id, Command::MoveToQueue { queue: own.queue.clone() }).await?;
+    for (id, link) in links {
+        submit_as_caller(&call, id, link).await?;
+    }
     describe_conversation(&call, own.id).await
 }
 
@@ -65,24 +70,28 @@ async fn unmerge_conversations(
     let own = load_and_audit(&call, &request.conversation_id).await?;
     let other = load_and_audit(&call, &request.other_conversation_id).await?;
 
-    link_both(&call, LinkKind::UnmergedFrom, &own, &other).await?;
+    for (id, link) in plan_links(LinkKind::UnmergedFrom, &own, &other)? {
+        submit_as_caller(&call, id, link).await?;
+    }
     describe_conversation(&call, own.id).await
 }
 
-async fn link_both(
-    call: &ApiCall,
+/// The commands that give both conversations the link, unless both have it.
+fn plan_links(
     kind: LinkKind,
     own: &ConversationSummary,
     other: &ConversationSummary,
-) -> Result<(), ApiError> {
+) -> Result<Vec<(ConversationId, Command)>, ApiError> {
     if [own.is_grouped_with(other.id), other.is_grouped_with(own.id)] == [kind.is_grouping(); 2] {
-        return Ok(());
+        return Ok(Vec::new());
     }
 
     let version =
         own.next_link_version(kind, other.id)?.max(other.next_link_version(kind, own.id)?);
-    submit_as_caller(call, own.id, other.command_for_link(kind, version)).await?;
-    submit_as_caller(call, other.id, own.command_for_link(kind, version)).await
+    Ok(vec![
+        (own.id, other.command_for_link(kind, version)),
+        (other.id, own.command_for_link(kind, version)),
+    ])
 }
 
 async fn split_conversation(call: ApiCall, request: v1::SplitConversationRequest) -> StateAnswer {

@@ -122,6 +122,34 @@ async fn link_of_one_side_reaches_the_other_and_a_late_merge_loses_to_its_undo()
 }
 
 #[tokio::test]
+async fn merge_of_two_queues_is_whole_or_absent_after_a_crash() {
+    let api = TestApi::start().await;
+    let calls = &api.chats.calls;
+
+    // Each of the three commands may be lost, or take effect without an answer.
+    for (steps, is_merged) in [false, false, false, true, true, true].into_iter().enumerate() {
+        let own = api.chats.receive_email(ADA, SenderCheck::Unverified, "sales");
+        let other = receive_email(&api, ADA);
+        let last_command = calls.count("submit_command") + steps / 2 + 1;
+        let crash = async {
+            while calls.count("submit_command") < last_command {
+                tokio::time::sleep(std::time::Duration::from_millis(1)).await;
+            }
+        };
+
+        calls.crash_after_steps(steps);
+        tokio::select! {
+            answer = api.call(merge_request(own, other)) => panic!("there was no crash: {answer:?}"),
+            () = crash => calls.heal(),
+        }
+        let linked = bring_in_step(&api);
+
+        assert_eq!(api.chats.role.summary(other).is_grouped_with(own), is_merged, "{steps}");
+        assert_eq!(linked.is_covered(own) || linked.is_covered(other), is_merged, "{steps}");
+    }
+}
+
+#[tokio::test]
 async fn limited_agent_cannot_merge_a_conversation_of_another_queue() {
     let api = TestApi::start().await;
     let alex = limit_agent_to_sales(&api).await;

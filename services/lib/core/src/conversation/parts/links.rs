@@ -6,16 +6,18 @@
 //!
 //! Each journal has its own writer, so no single commit can link the two. The desk therefore
 //! records the link in one and then in the other (`services/desk/src/corrections`), and the merge
-//! counts as soon as the first has it. If the desk crashes before that, nothing has happened. If it
+//! counts as soon as the first has it. If the desk crashes before that, there is no merge. If it
 //! crashes in between, the courier follows that first event like any other, sees a link that only
 //! one side has, and sends the missing command (`groups.rs`). Until then each conversation keeps
 //! its own row in the lists, so no question is hidden.
 //!
-//! The desk's last step moves the second conversation into the queue of the first, and the courier
-//! does not repair that step. After a crash before it, two conversations of different queues are
-//! therefore linked but keep their own rows, until an agent repeats the merge or moves one of them.
+//! A group ends at the border of a queue, so before either link the desk moves the second
+//! conversation into the queue of the first. A merge that counts therefore never lacks its move. The
+//! courier could not add the move later, because it cannot tell a missing move from an agent's
+//! choice to move one member away. A crash right after the move leaves two separate conversations in
+//! one queue, and the agent, who gets no answer, merges them again.
 //!
-//! That repair may come late. Suppose that an agent merges A and B, and undoes the merge while the
+//! The courier may come late. Suppose that an agent merges A and B, and undoes the merge while the
 //! second write is still on its way: the write would bring the merge back. So each link has a
 //! version that counts the links between the two, and a conversation ignores one that is not newer
 //! than its own. Every link command can therefore be repeated, in any order.
