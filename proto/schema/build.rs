@@ -51,6 +51,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .extern_path(".google.protobuf.Duration", "crate::protobuf_time::ProtoDuration")
         .boxed(".frontdesk.v1.ServerFrame.frame.welcome")
         .boxed(".frontdesk.v1.EventPush.state")
+        .boxed(".frontdesk.v1.ConversationState.action_to_approve")
         .boxed(".frontdesk.v1.Message.ask")
         .boxed(".frontdesk.v1.Message.answer")
         .boxed(".frontdesk.v1.Message.origin")

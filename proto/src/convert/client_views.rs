@@ -7,7 +7,8 @@ use crate::wire::Wire;
 use crate::wire::enums::WireEnum as _;
 use crate::wire::people::customer_address_to_proto;
 use frontdesk_core::conversation::{
-    ConversationPhase, ConversationSummary, LinkedConversation, Offer, Turn, VisitorConnection,
+    ActionStage, ConversationPhase, ConversationSummary, LinkedConversation, Offer, Turn,
+    VisitorConnection,
 };
 use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::presence::{AgentStatus, AgentView};
@@ -81,6 +82,8 @@ pub fn summary_to_conversation_state(
     let last_message = summary.last_customer_message.as_ref().filter(|_| is_staff);
     let request = Some(&summary.request).filter(|_| is_staff);
     let due_times = request.iter().flat_map(|request| &request.clocks().due_times);
+    let action = ticket.and_then(|ticket| ticket.action.as_deref());
+    let action = action.filter(|action| matches!(action.stage(), ActionStage::AwaitsApproval));
     let outcome = request.and_then(|request| request.outcome());
     v1::ConversationState {
         conversation_id: summary.id.to_string(),
@@ -105,6 +108,9 @@ pub fn summary_to_conversation_state(
             .filter(|_| is_staff)
             .map(timestamp_to_proto),
         unread: is_staff && summary.is_unread(),
+        unread_until_seq: if is_staff { summary.unread_until_seq().get() } else { 0 },
+        open_question_seq: summary.ticket.open_question_seq.unwrap_or_default().get(),
+        action_to_approve: action.map(|action| Box::new(action.to_wire())),
         head_seq: head.get(),
         started_at: Some(timestamp_to_proto(summary.started_at)),
         last_event_at: is_staff.then(|| timestamp_to_proto(summary.last_activity_at())),

@@ -31,6 +31,7 @@ pub fn build_turn_state(conversation: &Conversation) -> v1::TurnState {
     v1::TurnState {
         turn: turn_to_proto(conversation.request().turn()).into(),
         waiting_since: conversation.customer_waiting_since().map(timestamp_to_proto),
+        unread_until_seq: conversation.unread_until_seq().get(),
     }
 }
 

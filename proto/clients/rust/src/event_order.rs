@@ -3,6 +3,7 @@
 //! delivers an event twice.
 
 use frontdesk_schema::protobuf_time::ProtoTimestamp;
+use frontdesk_schema::v1::ConversationState;
 
 /// A way in which the server violated the order of events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -72,6 +73,8 @@ pub(super) struct EventOrderTracker {
     repeats_allowed_until: u32,
     /// A subscription is under way.
     resubscription: Option<PendingResubscription>,
+    /// The state of a push that was dropped. It goes with the next event that is delivered.
+    pub(super) skipped_state: Option<Box<ConversationState>>,
 }
 
 #[derive(Debug, Clone, Copy)]

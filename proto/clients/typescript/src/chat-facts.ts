@@ -51,22 +51,6 @@ export function otherFactsOfEvent(event: ConversationEvent): ChatFacts {
   return event.reopened ? { contactRequest: undefined, rating: undefined } : {};
 }
 
-/** Only the newest question is open. `open` is the one before this event. */
-export function questionFactsOfEvent(
-  event: ConversationEvent,
-  open: ChatFacts["question"],
-): ChatFacts {
-  const { ask, answer } = event.message ?? {};
-  if (ask) return { question: { ...ask, seq: event.seq } };
-  const isRemoved = open && event.messageRemoved?.seq === open.seq;
-  if (answer || isRemoved || event.assistantAsked || event.resolved || event.reopened)
-    return { question: undefined };
-  const hasLeft = event.movedToInbox?.reason === "QUEUED_REASON_VISITOR_LEFT";
-  const endsChoices =
-    event.assigned || hasLeft || event.queued?.reason === "QUEUED_REASON_QUICK_REPLIES";
-  return endsChoices && open?.kind === "QUESTION_KIND_CHOICE" ? { question: undefined } : {};
-}
-
 /** The id of the agent who must answer now. */
 export function workingAgentId({ phase, agent, assignee }: ChatState): string | undefined {
   if (phase === "inbox") return assignee?.id;

@@ -4,7 +4,6 @@ import {
   type ChatFacts,
   factsOfSummary,
   otherFactsOfEvent,
-  questionFactsOfEvent,
 } from "./chat-facts.js";
 import type {
   ChatState,
@@ -57,6 +56,8 @@ export class Conversation extends Observable {
   /** The newest event that the server's first summary named. */
   #loadedSeq = Infinity;
   #summarySeq = 0;
+  /** The newest summary names this message as the open question. It may not have arrived yet. */
+  #questionSeq: number | undefined;
   #isEnded = false;
   #state: ChatState | undefined;
   #messages: readonly Message[] | undefined;
@@ -246,20 +247,24 @@ export class Conversation extends Observable {
     this.#applyReadSeq(!isVisitor(this.host.me), agentReadSeq);
     // A reply is handled after the events of its batch, which may have brought a newer summary.
     const isCurrent = headSeq >= this.#summarySeq;
-    if (isCurrent) this.#summarySeq = headSeq;
-    this.update({ visitor, reference, ...(isCurrent && factsOfSummary(summary)) });
+    if (isCurrent) {
+      this.#summarySeq = headSeq;
+      this.#questionSeq = summary.openQuestionSeq;
+    }
+    const question = this.#findQuestion();
+    this.update({ visitor, reference, question, ...(isCurrent && factsOfSummary(summary)) });
   }
 
   /** @internal */
   applyEvent(event: ConversationEvent): void {
-    const { phase, typing, question } = this.#facts;
+    const { phase, typing } = this.#facts;
     dropRemovedContent(this.#events, event);
     this.#events.push(event);
     this.update({
       ...(phase === "starting" && { phase: "waiting" }),
       ...(event.assigned && phase === "resolved" && { agent: event.assigned.agent }),
       ...otherFactsOfEvent(event),
-      ...questionFactsOfEvent(event, question),
+      question: this.#findQuestion(),
       ...(event.message && event.by?.id === typing?.id && { typing: undefined }),
     });
   }
@@ -309,6 +314,12 @@ export class Conversation extends Observable {
 
   #isOwnSide(by: Participant | undefined): boolean {
     return isVisitor(by) === isVisitor(this.host.me);
+  }
+
+  #findQuestion(): ChatFacts["question"] {
+    const seq = this.#questionSeq;
+    const ask = seq && this.#events.findLast((event) => event.seq === seq)?.message?.ask;
+    return ask ? { ...ask, seq } : undefined;
   }
 
   #lastSeq(): number {

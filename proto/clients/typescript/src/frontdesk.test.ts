@@ -99,27 +99,23 @@ describe("a chat", () => {
     expect(tab.socket.takeFrame("typing").typing.typing).toBe(false);
   });
 
-  it("has the newest question open until its answer, and a survey after the end", async () => {
+  it("has the question open that the server names", async () => {
     const choice = { kind: "QUESTION_KIND_CHOICE", beforeQueue: true } as const;
-    tab.pushEvent(2, { message: { ask: choice } });
+    tab.pushEvent(2, { message: { ask: choice } }, { openQuestionSeq: 2 });
     chat.answer("delivery");
     await settle();
     const answer = { askSeq: 2, value: "delivery" };
     expect(tab.socket.takeFrame("send").send.answer).toMatchObject(answer);
     expect(chat.messages.at(-1)).toMatchObject({ answer, status: "sending" });
-    const openSeqs = [
-      { message: { answer } },
-      { message: { ask: choice } },
-      { queued: { reason: "QUEUED_REASON_QUICK_REPLIES" as const } },
-      { message: { ask: { kind: "QUESTION_KIND_EMAIL" as const } } },
-      { assigned: { agent: ALEX } },
-      { resolved: {} },
-      { message: { ask: { kind: "QUESTION_KIND_STARS" as const } } },
-    ].map((body, index) => {
-      tab.pushEvent(3 + index, body);
-      return chat.state.question?.seq;
-    });
-    expect(openSeqs).toEqual([undefined, 4, undefined, 6, 6, undefined, 9]);
+
+    // The state comes with the first event of a change, and may name a later one.
+    tab.pushEvent(3, { message: { answer } }, { headSeq: 4, openQuestionSeq: 4 });
+    expect(chat.state.question).toBeUndefined();
+    tab.pushEvent(4, { message: { ask: choice } });
+    tab.pushEvent(5, { resolved: {} });
+    expect(chat.state.question).toEqual({ ...choice, seq: 4 });
+    tab.pushEvent(6, { assistantAsked: {} }, {});
+    expect(chat.state.question).toBeUndefined();
   });
 
   it("takes its state from the server, and never from the events", () => {

@@ -11,7 +11,8 @@
 //! over, Ben gets `Released` but not `Assigned`, and still learns that the chat is no longer his.
 //!
 //! A plain message in a live chat stores no summary, and building a state for each would be too
-//! expensive. It changes only whose turn it is, so the staff gets just that, and the visitor nothing.
+//! expensive. It changes only whose turn it is and what the staff must read, so the staff gets just
+//! that, and the visitor nothing.
 
 use super::active_conversation::EncodedEvent;
 use bytes::Bytes;

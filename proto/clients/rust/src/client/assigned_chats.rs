@@ -2,7 +2,7 @@
 
 use super::{Chat, Client, ClientError, ClientNotice, ClientNotices};
 use crate::v1::server_frame::Frame;
-use crate::v1::{AcceptOffer, ConversationPhase, ErrorCode, OfferPush};
+use crate::v1::{AcceptOffer, ErrorCode, OfferPush};
 use std::collections::{HashMap, VecDeque};
 use std::sync::Weak;
 
@@ -111,9 +111,7 @@ impl AssignedChats {
 
     async fn plan_listed_chats(&mut self) -> Result<(), ClientError> {
         for state in self.client.list_chats().await?.into_iter().rev() {
-            let is_assigned =
-                matches!(state.phase(), ConversationPhase::Assigned | ConversationPhase::Inbox);
-            if is_assigned && self.client.is_own_participant(state.assignee.as_ref()) {
+            if self.client.works_on(&state) {
                 self.steps.push_back(AssignmentStep::Follow(state.conversation_id));
             } else if let Some(offer) = state.offer {
                 self.steps.push_back(AssignmentStep::accept(offer));

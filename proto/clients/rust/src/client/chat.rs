@@ -1,6 +1,6 @@
 //! One conversation as a program uses it: its events, and the actions on it.
 
-use super::chat_readers::{ChatEventReceiver, ChatReader};
+use super::chat_readers::{ChatEvent, ChatEventReceiver, ChatReader};
 use super::task::{AnswerReceiver, ClientCommand};
 use super::{Client, ClientError, MessageBuilder};
 use crate::protobuf_time::ProtoTimestamp;
@@ -29,6 +29,8 @@ pub struct Chat {
     final_seq: Option<u32>,
     /// Events up to here were stored before the chat was followed, so they cannot end it.
     history_end_seq: u32,
+    /// Whether this agent works on the chat, by the newest state.
+    is_own: bool,
     /// `None` after the last event.
     usage_marker: Option<Arc<()>>,
 }
@@ -38,6 +40,7 @@ impl Chat {
         let (events, answer) = subscribe(&client, id, seq).await?;
         let state = client.receive_answer::<Subscribe>(answer).await?;
         Ok(Self {
+            is_own: client.works_on(&state),
             client,
             events,
             last_seq: seq,
@@ -76,7 +79,10 @@ impl Chat {
     pub async fn next(&mut self) -> Result<Option<Event>, ClientError> {
         while self.final_seq.is_none_or(|final_seq| self.last_seq < final_seq) {
             match self.events.recv().await {
-                Some(Ok(event)) => {
+                Some(Ok(ChatEvent { event, state })) => {
+                    if let Some(state) = state {
+                        self.apply_state(&state);
+                    }
                     self.record_event(&event);
                     return Ok(Some(*event));
                 }
@@ -93,28 +99,31 @@ impl Chat {
         Ok(None)
     }
 
-    fn record_event(&mut self, event: &Event) {
-        self.last_seq = event.seq;
-        let is_end = match &event.body {
-            Some(Body::Resolved(_)) => true,
-            Some(Body::Released(released)) => {
-                self.client.is_own_participant(released.agent.as_ref())
-            }
-            Some(Body::Snoozed(snoozed)) => {
-                self.client.is_own_participant(snoozed.assignee.as_ref())
-            }
-            Some(Body::AssigneeChanged(changed)) => self.is_taken_by(changed.assignee.as_ref()),
-            Some(Body::Assigned(assigned)) => self.is_taken_by(assigned.agent.as_ref()),
-            _ => false,
-        };
-        if is_end && event.seq > self.history_end_seq {
-            self.final_seq = Some(event.seq);
+    /// The server's state alone decides that the chat ends. It comes with the first event of a
+    /// change, so the chat still hands out the events up to its `head_seq`.
+    fn apply_state(&mut self, state: &ConversationState) {
+        if state.head_seq <= self.history_end_seq || self.final_seq.is_some() {
+            return;
+        }
+
+        let was_own = std::mem::replace(&mut self.is_own, self.client.works_on(state));
+        if state.phase() == ConversationPhase::Resolved || was_own && !self.is_own {
+            self.final_seq = Some(state.head_seq);
         }
     }
 
-    fn is_taken_by(&self, assignee: Option<&crate::v1::Participant>) -> bool {
-        self.client.is_own_participant(self.state.assignee.as_ref())
-            && !self.client.is_own_participant(assignee)
+    fn record_event(&mut self, event: &Event) {
+        self.last_seq = event.seq;
+
+        // The server sends an agent nothing from the successor's `Assigned` on, so a chat that is
+        // ending must not wait for the rest of the change.
+        if let Some(Body::Released(released)) = &event.body
+            && self.final_seq.is_some()
+            && event.seq > self.history_end_seq
+            && self.client.is_own_participant(released.agent.as_ref())
+        {
+            self.final_seq = Some(event.seq);
+        }
     }
 
     /// Prepares a message of at most 32 KiB. Await it to send it and to get the acknowledgement.
@@ -126,7 +135,7 @@ impl Chat {
     /// the value of a choice, a text, an address, or a number as text. The server rejects a wrong
     /// value, and a question that is no longer open.
     ///
-    /// A survey follows the end of the chat. Read it by following the chat again.
+    /// A survey may come after the end of the chat. Read it by following the chat again.
     pub fn answer(&self, ask_seq: u32, value: impl Into<String>) -> MessageBuilder {
         self.send("").answer(Answer { ask_seq, value: value.into(), ..Answer::default() })
     }
@@ -257,6 +266,12 @@ async fn subscribe(
 }
 
 impl Client {
+    /// Whether this agent must answer in the conversation now.
+    pub(super) fn works_on(&self, state: &ConversationState) -> bool {
+        matches!(state.phase(), ConversationPhase::Assigned | ConversationPhase::Inbox)
+            && self.is_own_participant(state.assignee.as_ref())
+    }
+
     /// Follows an existing chat from its first event.
     ///
     /// # Errors

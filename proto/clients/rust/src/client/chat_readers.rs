@@ -2,35 +2,48 @@
 //! dropped here, and subscribes again when it has caught up.
 
 use super::ClientError;
-use crate::v1::{Event, EventPush};
+use crate::v1::{ConversationState, Event, EventPush};
 use std::collections::HashMap;
 use tokio::sync::mpsc;
 
 /// The maximum number of events that a chat may leave unread before its reader is dropped.
 const MAX_UNREAD_EVENTS: usize = 1_024;
 
-type ChatEventResult = Result<Box<Event>, ClientError>;
+/// An event, and the newest state that has come since the event before it.
+#[derive(Debug)]
+pub(super) struct ChatEvent {
+    pub(super) event: Box<Event>,
+    pub(super) state: Option<Box<ConversationState>>,
+}
+
+type ChatEventResult = Result<ChatEvent, ClientError>;
 pub(super) type ChatEventReceiver = mpsc::Receiver<ChatEventResult>;
 
 /// The task's end of one chat.
 pub(super) struct ChatReader {
     events: mpsc::Sender<ChatEventResult>,
     last_seq: u32,
+    /// A replay for another reader brings its state with an event that this reader has already.
+    unsent_state: Option<Box<ConversationState>>,
 }
 
 impl ChatReader {
     pub(super) fn new(after_seq: u32) -> (Self, ChatEventReceiver) {
         let (events, receiver) = mpsc::channel(MAX_UNREAD_EVENTS);
-        (Self { events, last_seq: after_seq }, receiver)
+        (Self { events, last_seq: after_seq, unsent_state: None }, receiver)
     }
 
     /// Returns whether the reader can take further events.
-    fn pass_event_if_next(&mut self, event: &Event, previous_seq: u32) -> bool {
-        if event.seq <= self.last_seq || previous_seq > self.last_seq {
+    fn pass_event_if_next(&mut self, event: &Event, push: &EventPush) -> bool {
+        if push.state.is_some() {
+            self.unsent_state.clone_from(&push.state);
+        }
+        if event.seq <= self.last_seq || push.previous_seq > self.last_seq {
             return true;
         }
         self.last_seq = event.seq;
-        self.events.try_send(Ok(Box::new(event.clone()))).is_ok()
+        let next = ChatEvent { event: Box::new(event.clone()), state: self.unsent_state.take() };
+        self.events.try_send(Ok(next)).is_ok()
     }
 }
 
@@ -50,7 +63,7 @@ impl ChatReaders {
     pub(super) fn pass_event(&mut self, push: &EventPush) -> bool {
         let Some(event) = &push.event else { return true };
         let Some(readers) = self.0.get_mut(&event.conversation_id) else { return false };
-        readers.retain_mut(|reader| reader.pass_event_if_next(event, push.previous_seq));
+        readers.retain_mut(|reader| reader.pass_event_if_next(event, push));
         true
     }
 
@@ -59,6 +72,7 @@ impl ChatReaders {
         if let Some(readers) = self.0.get_mut(conversation) {
             readers.retain_mut(|reader| {
                 reader.last_seq = 0;
+                reader.unsent_state = None;
                 reader.events.try_send(Err(ClientError::EventsLost)).is_ok()
             });
         }
@@ -95,7 +109,9 @@ mod tests {
     }
 
     fn received_seqs(receiver: &mut ChatEventReceiver) -> Vec<u32> {
-        std::iter::from_fn(|| receiver.try_recv().ok()).map(|event| event.unwrap().seq).collect()
+        std::iter::from_fn(|| receiver.try_recv().ok())
+            .map(|next| next.unwrap().event.seq)
+            .collect()
     }
 
     #[test]
@@ -113,6 +129,20 @@ mod tests {
         assert!(readers.remove_dropped().is_empty());
         drop(second);
         assert_eq!(readers.remove_dropped(), ["c"]);
+    }
+
+    #[test]
+    fn state_of_a_repeated_event_goes_with_the_next_one() {
+        let mut readers = ChatReaders::default();
+        let (reader, mut receiver) = ChatReader::new(1);
+        readers.add("c", reader);
+        let event = Some(Event { conversation_id: "c".into(), seq: 1, ..Event::default() });
+
+        readers.pass_event(&EventPush { event, state: Some(Box::default()), ..Default::default() });
+        pass_events(&mut readers, [2, 3]);
+
+        let has_state = [(); 2].map(|()| receiver.try_recv().unwrap().unwrap().state.is_some());
+        assert_eq!(has_state, [true, false]);
     }
 
     #[test]

@@ -83,7 +83,7 @@ impl ClientSession {
         );
     }
 
-    fn check_and_queue_event(&mut self, push: EventPush) {
+    fn check_and_queue_event(&mut self, mut push: EventPush) {
         let Some(event) = &push.event else { return };
         let conversation = &event.conversation_id;
         if !self.event_trackers.contains_key(conversation) {
@@ -102,8 +102,13 @@ impl ClientSession {
         }
 
         let check = tracker.check_event(event.seq, push.previous_seq);
+        let state = push.state.take().or_else(|| tracker.skipped_state.take());
         if check.should_deliver {
             tracker.set_last_event_time(event.at);
+            tracker.skipped_state = None;
+            push.state = state;
+        } else {
+            tracker.skipped_state = state;
         }
         if let Some(violation) = check.violation {
             let conversation = conversation.clone();

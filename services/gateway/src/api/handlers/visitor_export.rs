@@ -142,6 +142,8 @@ async fn send_conversation_pages(
     let complete_summary = shared.deps.sessions.read_conversation_summary(conversation, None);
     let summary = &complete_summary.await?;
     let mut state = summary_to_conversation_state(summary, Audience::Internal);
+    // The events of an action follow the rules below, so the state must not repeat them.
+    state.action_to_approve = None;
     // The customer's own rating is among the events.
     if has_foreign_address(summary) {
         state.rating = 0;

@@ -62,7 +62,7 @@ fn joined_frames_are_a_valid_batch() {
 fn hand_written_event_encoding_matches_prost() {
     let event = test_event(5).encode_to_vec();
     let state = v1::ConversationState { subject: "}}".repeat(100), ..Default::default() };
-    let turn_state = v1::TurnState { turn: v1::Turn::Team.into(), waiting_since: None };
+    let turn_state = v1::TurnState { turn: v1::Turn::Team.into(), ..Default::default() };
     let additions = [
         v1::EventPush::default(),
         v1::EventPush { state: Some(Box::new(state)), ..Default::default() },

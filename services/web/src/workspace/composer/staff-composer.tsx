@@ -14,7 +14,6 @@ import type { ChatProps } from "../store/chat-props";
 import { mustGoOnline } from "../store/conversation-updates";
 import { changeDraft, chooseMode, sendDraft } from "../store/drafting";
 import { listUnsentReplies, type SendOptions } from "../store/scheduled-replies";
-import { findPendingAction } from "../store/shop-actions";
 import type { ComposerMode } from "../store/staff-chat";
 import { type CompletedField, ComposerField, type FieldControls } from "./composer-field";
 import { ComposerTools } from "./composer-tools";
@@ -227,7 +226,7 @@ function createFileHandlers({ store, chat }: ChatProps) {
 }
 
 function PendingApproval(props: ChatProps) {
-  const pending = findPendingAction(props.chat.events);
-  if (pending?.stage !== "ACTION_STAGE_AWAITS_APPROVAL") return null;
+  const pending = props.chat.actionToApprove;
+  if (!pending) return null;
   return <ActionApproval {...props} pending={pending} />;
 }

@@ -27,26 +27,21 @@ export function applyFollowedChat(
     ...{ phase, queue, channel, tags, flaggedByRule, guests, extraPriorityMinutes },
     ...{ assignee: ticket.assignee, snoozed: ticket.snooze, dueTimes: ticket.dueTimes },
     ...{ outcome: chat.outcome, waitingSince: chat.waitingSince },
+    unread: chat.unreadUntilSeq > Math.max(chat.ownReadSeq, row.agentReadSeq ?? 0),
     ...(hasEvents && describeEvents(row, chat)),
   };
 }
 
 function describeEvents(row: ConversationState, chat: StaffChat): Partial<ConversationState> {
-  const last = chat.events.findLast(isVisitorMessage);
   const written = chat.events.findLast(
     (event) => isVisitorMessage(event) && !CLICKED_ANSWER.test(event.message?.answer?.kind ?? ""),
   );
   const file = written?.message?.attachments?.[0];
   const words =
     written?.message?.text || (file && findTranscription(chat.events, file.id)?.text) || file?.name;
-  const { waitingSince } = chat;
-  const readSeq = Math.max(chat.ownReadSeq, row.agentReadSeq ?? 0);
-  const mark = chat.events.findLast((event) => event.markedUnread);
   const isUnchanged = chat.events.at(-1)?.seq === row.headSeq;
   return {
     lastCustomerMessage: written ? words?.slice(0, MAX_PREVIEW_LENGTH) : row.lastCustomerMessage,
-    unread:
-      (mark?.seq ?? 0) > readSeq || (waitingSince !== undefined && (last?.seq ?? 0) > readSeq),
     ...(chat.isLive && { lastReply: findLiveReply(chat) }),
     ...(!isUnchanged && { lastEventAt: new Date(chat.lastEventAt).toJSON() }),
   };

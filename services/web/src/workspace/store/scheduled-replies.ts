@@ -46,6 +46,7 @@ export function setUndoSeconds(seconds: number): void {
   writeStoredText("localStorage", UNDO_KEY, String(seconds));
 }
 
+/** The server records each hold, cancellation and sending as an event, so this only pairs them up. */
 export function listUnsentReplies({ store, chat }: ChatProps): UnsentReply[] {
   const replies = new Map<number | undefined, UnsentReply>();
   for (const event of chat.events) {

@@ -1,16 +1,10 @@
 // Finds the changes that the assistant has made in the shop, or is about to make. Pure.
 
-import type { PendingAction } from "@frontdesk/client/api";
 import type { ConversationEvent } from "@frontdesk/client/staff";
 
 /** Only a read inside a turn has an id, and such a read was never pending. */
 function endsPendingAction({ actionEnded }: ConversationEvent): boolean {
   return actionEnded !== undefined && !actionEnded.clientMsgId;
-}
-
-export function findPendingAction(events: readonly ConversationEvent[]): PendingAction | undefined {
-  const last = events.findLast((event) => event.actionAdvanced ?? endsPendingAction(event));
-  return last?.actionAdvanced?.action;
 }
 
 export function listFinishedWrites(events: readonly ConversationEvent[] = []) {

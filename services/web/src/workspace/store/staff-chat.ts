@@ -59,7 +59,10 @@ export class StaffChat {
   outcome: ConversationState["outcome"];
   /** Since when the customer waits for an agent or for an answer. */
   waitingSince: string | undefined;
+  /** The conversation is unread until the staff has read this event. */
+  unreadUntilSeq = 0;
   isWithAssistant = false;
+  actionToApprove: ConversationState["actionToApprove"];
   queue = "";
   visitor: Participant = { kind: "PARTICIPANT_KIND_VISITOR" };
   /** The agent of a live chat. */
@@ -117,7 +120,7 @@ export class StaffChat {
   typingText = "";
   /** The last event that the server's state includes. */
   #serverStateSeq = 0;
-  /** The same for `waitingSince`, which a plain message changes without a new state. */
+  /** The same for the turn, which a plain message changes without a new state. */
   #turnSeq = 0;
   /** The first state was already erased, so the server has sent only emptied events. */
   #wasErasedWhenOpened = false;
@@ -321,6 +324,7 @@ export class StaffChat {
     this.phase = state.phase;
     this.outcome = state.outcome;
     this.isWithAssistant = state.withAssistant ?? false;
+    this.actionToApprove = state.actionToApprove;
     this.#applyTurn(state, headSeq);
     this.queue = state.queue ?? "";
     this.visitor = state.visitor ?? this.visitor;
@@ -338,10 +342,11 @@ export class StaffChat {
     this.startedAt = parseTimestampMs(state.startedAt, this.startedAt);
   }
 
-  #applyTurn({ waitingSince }: TurnState, seq: number): void {
+  #applyTurn({ waitingSince, unreadUntilSeq = 0 }: TurnState, seq: number): void {
     if (seq < this.#turnSeq) return;
     this.#turnSeq = seq;
     this.waitingSince = waitingSince;
+    this.unreadUntilSeq = unreadUntilSeq;
   }
 
   /** The server has lost the last events, and sends the conversation again. */

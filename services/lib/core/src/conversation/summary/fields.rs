@@ -176,6 +176,9 @@ pub struct TicketState {
     pub removed_messages: Vec<Seq>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub action: Option<Box<PendingAction>>,
+    /// The message whose question the visitor can answer now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub open_question_seq: Option<Seq>,
 }
 
 impl TicketState {
@@ -259,6 +262,12 @@ impl Conversation {
         find_start_of_wait(self.phase(), self.lifecycle.waiting_since(), self.request())
     }
 
+    /// As in the summary, for a caller that cannot afford to build one.
+    pub fn unread_until_seq(&self) -> Seq {
+        let last_message = self.thread.latest_messages().of_customer.as_ref();
+        find_last_event_to_read(self.thread.unread_mark(), last_message, self.request())
+    }
+
     fn summarize_ticket(&self) -> TicketState {
         TicketState {
             subject: self.labels.subject().cloned(),
@@ -275,8 +284,18 @@ impl Conversation {
             has_held_reply: self.scheduled.has_held_reply(),
             followers: self.colleagues.followers().to_vec(),
             action: self.automation.pending_action().map(Box::new),
+            open_question_seq: self.automation.open_question().map(|(seq, _)| seq),
         }
     }
+}
+
+fn find_last_event_to_read(
+    unread_mark: Option<Seq>,
+    last_customer_message: Option<&MessagePreview>,
+    request: &Request,
+) -> Seq {
+    let unanswered = last_customer_message.filter(|_| request.unanswered_since().is_some());
+    unread_mark.max(unanswered.map(|message| message.seq)).unwrap_or(Seq::ZERO)
 }
 
 fn find_start_of_wait(
@@ -346,14 +365,13 @@ impl ConversationSummary {
     /// Whether the staff has neither read nor answered the customer's last message, or has marked the
     /// conversation as unread.
     pub fn is_unread(&self) -> bool {
-        if self.ticket.unread_mark > Some(self.agent_read_seq) {
-            return true;
-        }
-        self.request.unanswered_since().is_some()
-            && self
-                .last_customer_message
-                .as_ref()
-                .is_some_and(|last| last.seq > self.agent_read_seq)
+        self.unread_until_seq() > self.agent_read_seq
+    }
+
+    /// The conversation is unread until the staff has read this event.
+    pub fn unread_until_seq(&self) -> Seq {
+        let last_message = self.last_customer_message.as_ref();
+        find_last_event_to_read(self.ticket.unread_mark, last_message, &self.request)
     }
 
     /// For receivers that do not need the attributes, which may be most of a summary's bytes.
