@@ -36,8 +36,8 @@ impl TestApi {
         let clock = Arc::new(SystemClock);
         let desk = Arc::new(start_desk(folder.path()).await);
         desk.setup.ensure_dev_site().await.unwrap();
-        let FakeEngine { sessions, presence, .. } = FakeEngine::new(clock.clone());
-        let chats = TestChats { role: sessions.clone(), ..TestChats::new() };
+        let FakeEngine { sessions, presence, calls, .. } = FakeEngine::new(clock.clone());
+        let chats = TestChats { role: sessions.clone(), calls, ..TestChats::new() };
         let files = Arc::new(LocalAttachments::open(folder.path().join("files")).unwrap());
 
         let supervisor = Supervisor::new();

@@ -10,14 +10,14 @@ use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::email_visitor_id;
 use frontdesk_fakes::FakeEngine;
-use frontdesk_fakes::{FakeSessions, TestClock, start_request, test_principal};
+use frontdesk_fakes::{Calls, FakeSessions, TestClock, start_request, test_principal};
 use std::sync::Arc;
 use uuid::Uuid;
 
 pub(crate) struct TestChats {
     pub(crate) role: Arc<FakeSessions>,
     pub(crate) clock: Arc<TestClock>,
-    pub(crate) calls: Arc<frontdesk_fakes::Calls>,
+    pub(crate) calls: Arc<Calls>,
 }
 
 impl TestChats {

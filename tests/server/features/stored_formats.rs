@@ -12,7 +12,9 @@ use frontdesk_proto::convert::{
 };
 use frontdesk_proto::v1;
 use frontdesk_tests::caller::live_requests;
+use prost_reflect::{FieldDescriptor, MessageDescriptor};
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use strum::IntoEnumIterator as _;
 
 test_stored_samples! {
@@ -36,13 +38,15 @@ test_stored_samples! {
 
 /// A sample has the journal's bytes, and their meaning in JSON. A new one needs only the meaning.
 #[test]
-fn stored_samples_cover_every_kind_of_event() {
-    let schema = live_requests()[0].parent_pool().get_message_by_name("frontdesk.v1.Event");
-    let body = schema.unwrap().oneofs().find(|oneof| oneof.name() == "body").unwrap();
-    let mut missing: Vec<String> = body.fields().map(|kind| kind.json_name().into()).collect();
+fn stored_samples_cover_every_field_of_an_event() {
+    let pool = live_requests()[0].parent_pool().clone();
+    let schema = pool.get_message_by_name("frontdesk.v1.Event").unwrap();
+    let mut missing = BTreeSet::new();
+    add_field_names(&schema, &mut missing);
+
     check_stored_samples_with("event", |line| {
         let sample: Value = line.parse()?;
-        missing.retain(|kind| sample["event"].get(kind).is_none());
+        remove_sampled_fields(&schema, &sample["event"], &mut missing);
         let meaning =
             event_from_proto(serde_json::from_value(sample["event"].clone())?, Seq::ZERO)?;
         let new_bytes = BASE64_STANDARD.encode(encode_event(&meaning));
@@ -50,7 +54,40 @@ fn stored_samples_cover_every_kind_of_event() {
         let event = decode_event(&BASE64_STANDARD.decode(bytes)?, Seq::ZERO)?;
         Ok(json!({ "event": event_to_proto(&event), "bytes": bytes }).to_string())
     });
-    assert!(missing.is_empty(), "these kinds of events have no sample: {missing:?}");
+    assert!(missing.is_empty(), "no sample has these fields: {missing:?}");
+}
+
+/// `None` for a scalar, a map, and a type of Google's, which JSON writes as a text.
+fn find_own_message(field: &FieldDescriptor) -> Option<MessageDescriptor> {
+    let message = field.kind().as_message()?.clone();
+    (!field.is_map() && message.package_name() == "frontdesk.v1").then_some(message)
+}
+
+/// Adds the fields of the message, and those of all messages inside it.
+fn add_field_names(message: &MessageDescriptor, names: &mut BTreeSet<String>) {
+    for field in message.fields() {
+        if names.insert(field.full_name().to_owned())
+            && let Some(inner) = find_own_message(&field)
+        {
+            add_field_names(&inner, names);
+        }
+    }
+}
+
+fn remove_sampled_fields(
+    message: &MessageDescriptor,
+    sample: &Value,
+    names: &mut BTreeSet<String>,
+) {
+    for field in message.fields() {
+        let Some(value) = sample.get(field.json_name()) else { continue };
+        names.remove(field.full_name());
+
+        let Some(inner) = find_own_message(&field) else { continue };
+        for item in value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice) {
+            remove_sampled_fields(&inner, item, names);
+        }
+    }
 }
 
 /// As with events, a sample has the stored bytes and their meaning. A new one needs only the meaning.

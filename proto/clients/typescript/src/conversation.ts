@@ -1,10 +1,6 @@
 // The part of a chat that visitors and staff have in common: messages, state, typing and files.
 
-import {
-  type ChatFacts,
-  factsOfSummary,
-  otherFactsOfEvent,
-} from "./chat-facts.js";
+import { type ChatFacts, factsOfSummary, otherFactsOfEvent } from "./chat-facts.js";
 import type {
   ChatState,
   Delivery,

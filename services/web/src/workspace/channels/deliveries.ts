@@ -1,4 +1,5 @@
 // Reads from a conversation's events which messenger it uses, and what became of a reply. Pure.
+// A delivery belongs to one message, so the state does not repeat it, and the thread shows its events.
 
 import type { DeliveryAttempted, DeliveryState } from "@frontdesk/client/api";
 import type { ConversationEvent } from "@frontdesk/client/staff";

@@ -27,7 +27,12 @@ export default function EmailDetails({ files, isTranslated, ...email }: EmailDet
   const store = useStaffStore();
   const [isUnfolded, setUnfolded] = useState(false);
   const [prefersText, setPrefersText] = useState(false);
-  const { foldedText: folded = "", originalId, htmlId, inlinePictureIds = [] } = email.origin.email ?? {};
+  const {
+    foldedText: folded = "",
+    originalId,
+    htmlId,
+    inlinePictureIds = [],
+  } = email.origin.email ?? {};
   const download = async () => saveBlob(await store.downloadFile(originalId ?? ""), "original.eml");
   const hasHtml = !!htmlId && !isTranslated;
   const showsHtml = hasHtml && !prefersText;

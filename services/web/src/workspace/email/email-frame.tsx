@@ -26,7 +26,10 @@ interface EmailFrameProps {
 export function EmailFrame({ origin, attachments, folded, children }: EmailFrameProps) {
   const box = useRef<HTMLDivElement>(null);
   const frame = useRef<HTMLIFrameElement>(null);
-  const content = useFrameContent(useWasOnScreen(box) ? origin.email?.htmlId : undefined, attachments);
+  const content = useFrameContent(
+    useWasOnScreen(box) ? origin.email?.htmlId : undefined,
+    attachments,
+  );
   const [page, setPage] = useState<Document | null>(null);
   const [showsRemotePictures, setShowsRemotePictures] = useState(false);
   const [holdsPicturesBack, setHoldsPicturesBack] = useState(false);

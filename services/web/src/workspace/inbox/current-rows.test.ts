@@ -12,6 +12,6 @@ it("shows a row as unread until the reader has read the event that the server na
   expect(isUnread()).toBe(false);
   chat.applyEvent(message, { unreadUntilSeq: 2 });
   expect(isUnread()).toBe(true);
-  chat.applyReadReceipt({ by: alex, seq: 2 });
+  chat.applyReadReceipt({ conversationId: chat.id, by: alex, seq: 2 });
   expect(isUnread()).toBe(false);
 });
