@@ -145,7 +145,7 @@ def running_server(build, command, extra_agents=10, default_limits=False, turns_
 
 
 def run_generator(server, generator, scenario_file, *arguments):
-    """Returns the result of one run."""
+    """Returns the result of one run. A slow run is a result, but one that breaks a guarantee ends the benchmark."""
     result = server.folder / "result.json"
     options = [f"--accounts={server.folder}/accounts.json", f"--server-pid={server.pid}", f"--json={result}"]
     options += [f"--target={target}" for target in server.targets()]
@@ -160,14 +160,14 @@ def run_generator(server, generator, scenario_file, *arguments):
     report = json.loads(result.read_text())
     for reason in report["reasons"]:
         print(f"  {reason['verdict']}: {reason['text']}")
+    if report["audit"]["violations"]:
+        raise SystemExit(f"{scenario_file.stem} found violations with {server.binary}: {report['audit']}")
     return report
 
 
 def run_scenario(server, generator, scenario):
     """Returns the figures of one run, by name."""
     report = run_generator(server, generator, SCENARIOS / f"{scenario}.toml")
-    if report["audit"]["violations"]:
-        raise SystemExit(f"{scenario} found violations with {server.binary}: {report['audit']}")
     if scenario in ("idle-connections", "live-conversations"):
         return {"memory per connection, KiB": (report["server"]["bytes_per_connection"] or 0) / 1024}
     period, acknowledgement = report["measured_period"], report["latencies"]["ack"]
@@ -292,7 +292,6 @@ def count_troubles(server, report):
         "failed sign-ins of visitors": sum(phase["counters"]["failed_sign_ins"] for phase in report["phases"]),
         "processes declared dead": server.count_declared_dead(),
         "audited conversations": report["audit"]["conversations_read"],
-        "violations": sum(report["audit"]["violations"].values()),
     }
 
 

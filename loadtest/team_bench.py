@@ -236,6 +236,8 @@ def main():
     saved = options.out / "figures.json"
     table = json.loads(saved.read_text()) if saved.exists() else {}
 
+    # One failure must not cost the other measurements, which take minutes each.
+    failed = []
     for name in options.only or ALL:
         kind, *size = name.split(":")
         for build in options.builds:
@@ -244,6 +246,7 @@ def main():
                 figures = measurements[kind](build, generator, *map(int, size))
             except SystemExit as failure:
                 print(f"  {failure}", flush=True)
+                failed.append(f"{name} with {build}")
                 continue
             for figure, value in figures.items():
                 print(f"  {figure}: {bench.format_values([value])}", flush=True)
@@ -251,6 +254,8 @@ def main():
             saved.write_text(json.dumps(table))
     bench.print_table(table)
     (options.out / "cpu-against-agents.svg").write_text(draw_cores_against_agents(table))
+    if failed:
+        raise SystemExit(f"These measurements failed: {', '.join(failed)}")
 
 
 if __name__ == "__main__":

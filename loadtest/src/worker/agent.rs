@@ -2,6 +2,7 @@
 //! others.
 
 use super::action_schedule::UserAction;
+use super::capacity_audit::CapacityAudit;
 use super::error::WorkerError;
 use super::inbox_work::InboxAgent;
 use super::precise_timer::sleep_until_if_set;
@@ -40,6 +41,7 @@ pub(super) struct VirtualAgent {
     random: ReproducibleRandom,
     /// Chats that the agent may have at once; 0 while it is not known.
     capacity: u32,
+    capacity_audit: CapacityAudit,
     /// How often the agent had each conversation before transferring it. When a conversation comes
     /// back, its history begins with that many assignments, which are skipped.
     past_assignment_counts: HashMap<String, u32>,
@@ -66,7 +68,14 @@ impl VirtualAgent {
         user.disconnected_since = None;
         user.user_id = welcome.participant.as_ref().map(|you| you.id.clone()).unwrap_or_default();
         let capacity = welcome.agent_state.as_ref().map_or(0, |state| state.capacity);
-        Ok(Self { user, workspace, random, capacity, past_assignment_counts: HashMap::new() })
+        Ok(Self {
+            user,
+            workspace,
+            random,
+            capacity,
+            capacity_audit: CapacityAudit::default(),
+            past_assignment_counts: HashMap::new(),
+        })
     }
 
     pub(super) fn to_inbox_agent(&self) -> InboxAgent {
@@ -189,6 +198,7 @@ impl VirtualAgent {
             }
             Some(SessionUpdate::SubscriptionRejected { conversation, .. }) => {
                 // The conversation was transferred while the connection was down.
+                self.capacity_audit.record_end(&conversation);
                 if let Some(key) = self.user.conversation_keys.get(&conversation).copied() {
                     self.user.finish_conversation(key, false).await;
                 }
@@ -243,6 +253,7 @@ impl VirtualAgent {
         };
 
         self.user.audit_event(key, &push);
+        self.audit_capacity(event);
         match &event.body {
             Some(Body::Assigned(_)) if self.is_assigned_to_this_agent(key) => {
                 self.handle_assignment(key, event)
@@ -307,8 +318,10 @@ impl VirtualAgent {
         }
 
         let number = conversation.conversation_number;
-        let conversation_id = conversation.conversation_id.clone();
-        self.check_agent_capacity(&conversation_id);
+        if let Some(at) = assigned.at {
+            let capacity = self.capacity as usize;
+            self.capacity_audit.record_assignment(&assigned.conversation_id, at.into(), capacity);
+        }
         if let Some(workspace) = &mut self.workspace {
             workspace.open_new_chat(assigned, &self.user.session);
         }
@@ -322,21 +335,15 @@ impl VirtualAgent {
         }
     }
 
-    fn check_agent_capacity(&mut self, conversation_id: &str) {
-        let own_conversations = self
-            .user
-            .conversations
-            .keys()
-            .filter(|key| self.is_assigned_to_this_agent(**key))
-            .count();
-        if self.capacity > 0 && own_conversations > self.capacity as usize {
-            let capacity = self.capacity;
-            let detail = format!(
-                "{own_conversations} chats, capacity {capacity}, when {conversation_id} was assigned"
-            );
+    fn audit_capacity(&mut self, event: &Event) {
+        let Some(at) = event.at else { return };
+        for detail in self.capacity_audit.record_event(&event.conversation_id, at.into()) {
             let details =
                 ViolationDetails::new(AuditViolation::OverCapacity, &self.user.user_id, detail);
             self.user.findings.record_violation(details);
+        }
+        if matches!(event.body, Some(Body::Released(_) | Body::Resolved(_))) {
+            self.capacity_audit.record_end(&event.conversation_id);
         }
     }
 
@@ -380,6 +387,7 @@ mod tests {
             workspace: None,
             random: ReproducibleRandom::for_purpose(0, "accept", 0),
             capacity: 0,
+            capacity_audit: CapacityAudit::default(),
             past_assignment_counts: HashMap::new(),
         };
 

@@ -4,6 +4,7 @@
 mod action_schedule;
 mod agent;
 mod api_connections;
+mod capacity_audit;
 mod disconnect_times;
 mod error;
 mod idle_visitor;
