@@ -2,7 +2,6 @@
 //! agent statuses.
 
 use frontdesk_telemetry::metric_catalog;
-use std::time::Duration;
 
 /// The outcome of a command.
 #[derive(Debug, Clone, Copy, strum::IntoStaticStr)]
@@ -14,9 +13,8 @@ pub(crate) enum ProposalOutcome {
     Failed,
 }
 
-pub(crate) fn record_command(name: &'static str, outcome: ProposalOutcome, elapsed: Duration) {
+pub(crate) fn record_command(name: &'static str, outcome: ProposalOutcome) {
     metric_catalog::PRESENCE_COMMANDS.with_labels([name, outcome.into()]).increment(1);
-    metric_catalog::PRESENCE_COMMAND_SECONDS.with_labels([name]).record(elapsed);
 }
 
 pub(crate) fn set_agent_count(status: &'static str, count: u64) {

@@ -18,7 +18,6 @@ use frontdesk_runtime::{Supervisor, with_clone};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use std::sync::Arc;
-use std::time::Instant;
 use tokio::sync::broadcast;
 
 /// The presence role of this process. `shutdown` stops it.
@@ -175,14 +174,13 @@ fn start_group_tasks(
 impl Presence for PresenceService {
     async fn propose_action(&self, action: PresenceAction) -> Result<PresenceReply, ApiError> {
         let name = action.action_name();
-        let started = Instant::now();
         let answer = self.proposals.propose_action(action).await;
         let outcome = match &answer {
             Ok(PresenceReply::Rejected(_)) => ProposalOutcome::Rejected,
             Ok(_) => ProposalOutcome::Accepted,
             Err(_) => ProposalOutcome::Failed,
         };
-        metrics::record_command(name, outcome, started.elapsed());
+        metrics::record_command(name, outcome);
         answer
     }
 

@@ -2,8 +2,8 @@
 
 use async_trait::async_trait;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::routing::ConversationObserver;
+use frontdesk_rpc::{ApiError, call_meters};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -33,7 +33,9 @@ impl ConversationObserver for ObserverRelay {
         changed: Vec<Arc<ConversationSummary>>,
     ) -> Result<(), ApiError> {
         for observer in self.observers.get().into_iter().flatten() {
-            let observed = observer.observe_changed_conversations(changed.clone()).await;
+            let call = observer.observe_changed_conversations(changed.clone());
+            let meters = call_meters!("ConversationObserver.observe_changed_conversations");
+            let observed = meters.measure_call(call).await;
             if !self.are_observers_stopping.load(Ordering::SeqCst) {
                 observed?;
             }

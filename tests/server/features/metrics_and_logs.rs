@@ -112,7 +112,9 @@ fn check_series_are_in_catalog(page: &str) {
             let (label, value) = pair.split_once('=').expect("the label has no value");
             let is_bucket = label == "le" && metric.kind == MetricKind::Histogram;
             let is_listed = |l: &&metric_catalog::MetricLabel| {
-                l.name == label && l.values.contains(&value.trim_matches('"'))
+                let is_declared_elsewhere = l.values.is_empty();
+                l.name == label
+                    && (is_declared_elsewhere || l.values.contains(&value.trim_matches('"')))
             };
             assert!(
                 is_bucket || metric.labels.iter().any(|l| is_listed(&l)),
@@ -132,6 +134,14 @@ fn check_series_are_in_catalog(page: &str) {
         "frontdesk_sessions_commands_total{outcome=\"sent\"}",
         "frontdesk_bus_publishes_total{mode=\"local\",outcome=\"accepted\"}",
         "frontdesk_journal_records_total",
+        r#"frontdesk_api_requests_total{method="send",protocol="live",cause="demand",outcome="ok"}"#,
+        r#"frontdesk_api_requests_total{method="SignIn",protocol="http",cause="demand",outcome="rejected"}"#,
+        r#"frontdesk_role_call_seconds_count{call="Sessions.submit_command",network="no"}"#,
+        r#"frontdesk_sql_statement_seconds_count{statement="journal_append_group"}"#,
+        r#"frontdesk_sql_statement_seconds_count{statement="select_sites"}"#,
+        r#"frontdesk_sql_commits_total{cause="demand"}"#,
+        r#"frontdesk_sql_pool_size{pool="desk-store"}"#,
+        r#"frontdesk_sql_pool_wait_seconds_count{pool="desk-store"}"#,
         "frontdesk_sessions_mailbox_limit",
         "frontdesk_routing_offers_total{outcome=\"accepted\"}",
     ] {

@@ -14,6 +14,7 @@ use frontdesk_macros::async_impl;
 use frontdesk_rpc::api::sessions::ConversationFilter;
 use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_runtime::changes::{ChangeTopic, FeedRevision};
+use frontdesk_telemetry::WorkCause;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -47,15 +48,18 @@ impl CourierJob for AssignmentJob {
         let written_rows = self.0.list_signals.listen_to_site(site);
         let mut failures = FailureStreak::default();
         sleep(MIN_ROUND_INTERVAL).await;
+        let mut has_new_rows = false;
         loop {
-            match with_deadline(ROUND_DEADLINE, "assignment", rounds.run_round_if_due()).await {
+            let round = WorkCause::periodic_if(!has_new_rows).apply_to(rounds.run_round_if_due());
+            match with_deadline(ROUND_DEADLINE, "assignment", round).await {
                 Ok(()) => failures.reset(),
                 Err(error) => sleep(failures.record_failure("assign", &error)).await,
             }
 
             let earliest = Instant::now() + MIN_ROUND_INTERVAL;
             let pause = rounds.time_until_next_round().max(MIN_ROUND_INTERVAL);
-            if timeout(pause, written_rows.notified()).await.is_ok() {
+            has_new_rows = timeout(pause, written_rows.notified()).await.is_ok();
+            if has_new_rows {
                 rounds.next_read = earliest;
                 sleep_until(earliest).await;
             }

@@ -11,6 +11,7 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::courier::HeadNotice;
 use frontdesk_rpc::api::sessions::ConversationPageStart;
+use frontdesk_telemetry::WorkCause;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -45,7 +46,8 @@ pub(super) async fn run_checks(site: &FollowedSite) {
     loop {
         let started = Instant::now();
         let is_deep = started >= next_deep_check;
-        if let Err(error) = check_site(site, started - last_check, is_deep).await {
+        let check = check_site(site, started - last_check, is_deep);
+        if let Err(error) = WorkCause::Periodic.apply_to(check).await {
             sleep(failures.record_failure("check", &error)).await;
             continue;
         }
@@ -125,7 +127,7 @@ pub(super) async fn run_live_checks(site: &FollowedSite, group: &LaneGroup) {
     let mut failures = FailureStreak::default();
     let mut after = None;
     loop {
-        match raise_live_heads(site, group, after).await {
+        match WorkCause::Periodic.apply_to(raise_live_heads(site, group, after)).await {
             Ok(next_page) => after = next_page,
             Err(error) => {
                 sleep(failures.record_failure("check", &error)).await;

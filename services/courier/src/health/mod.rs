@@ -15,6 +15,7 @@ use frontdesk_desk_rpc::staff_pushes::{StaffAlert, StaffPushes};
 use frontdesk_desk_store::desk::StoreResult;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::WorkCause;
 use frontdesk_telemetry::metric_catalog;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -52,7 +53,7 @@ impl HealthMonitor {
             // After a start or a jump of the clock, overdue work gets this pause to catch up.
             let judged_at = self.context.clock.now();
             tokio::time::sleep(self.check_interval().to_duration()).await;
-            match self.check_all_sites(judged_at).await {
+            match WorkCause::Periodic.apply_to(self.check_all_sites(judged_at)).await {
                 Ok(()) => failures.reset(),
                 Err(error) => tokio::time::sleep(failures.record_failure("health", &error)).await,
             }

@@ -8,6 +8,7 @@ use frontdesk_desk_core::statistics::FigureCounter;
 use frontdesk_desk_store::desk::{DeskStoreError, ReportShare, StoreResult};
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::WorkCause;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -98,7 +99,9 @@ impl ReportSumRenewal {
 impl CourierJob for ReportSumRenewal {
     async fn run_singleton(&self, stop: CancellationToken) {
         let mut due_at = Instant::now();
-        while let Some(result) = stop.run_until_cancelled(self.renew_stale_sums(&mut due_at)).await
+        while let Some(result) = stop
+            .run_until_cancelled(WorkCause::Periodic.apply_to(self.renew_stale_sums(&mut due_at)))
+            .await
         {
             if let Err(error) = result {
                 tracing::warn!(

@@ -1,18 +1,44 @@
-//! Traces of gRPC and HTTP calls that have a single answer. Calls are recorded by the configured
-//! ratio, by the client's `traceparent`, or because they failed without a mistake of the caller.
+//! Traces and metrics of gRPC and HTTP calls. Every call is measured. Its trace is recorded by the
+//! configured ratio, by the client's `traceparent`, or because it failed without a mistake of the
+//! caller.
 //!
-//! A span ends with the headers of the answer and does not cover a streamed body.
+//! Both end with the headers of the answer and do not cover a streamed body.
 
 use axum::extract::{Request, State};
 use axum::http::HeaderMap;
 use axum::middleware::Next;
 use axum::response::Response;
 use frontdesk_core::cluster::trace_context::TraceContext;
+use frontdesk_telemetry::operations::{API_REQUESTS, OperationMeter, OperationOutcome};
 use frontdesk_telemetry::traces::{self, Span, TraceSpanKind};
 use std::time::SystemTime;
 use tonic::{Code, Status};
 
 const CALL_SPAN_NAME: &str = "gateway.call";
+
+/// The names of a route in traces and metrics.
+#[derive(Clone, Copy)]
+pub(crate) struct TracedRoute {
+    /// The name of a gRPC method, or the pattern of an HTTP path.
+    name: &'static str,
+    meter: &'static OperationMeter,
+}
+
+impl TracedRoute {
+    pub(crate) fn of_grpc_method(method: &'static str) -> Self {
+        Self { name: method, meter: API_REQUESTS.register_meter([method, "grpc"]) }
+    }
+
+    pub(crate) fn of_http_method(method: &str, path: &'static str) -> Self {
+        Self { name: path, meter: API_REQUESTS.register_meter([method, "http"]) }
+    }
+
+    /// For a route that is not in the schema. Its name in metrics is like `/v1/attachments/:id`,
+    /// because braces are awkward in a query.
+    pub(crate) fn of_http_path(path: &'static str) -> Self {
+        Self::of_http_method(&path.replace('{', ":").replace('}', ""), path)
+    }
+}
 
 /// The trace context of the client, if the settings accept it.
 pub(crate) fn client_trace_context(headers: &HeaderMap) -> Option<TraceContext> {
@@ -20,16 +46,16 @@ pub(crate) fn client_trace_context(headers: &HeaderMap) -> Option<TraceContext> 
     traces::parse_accepted_traceparent(text)
 }
 
-/// A middleware layer for gRPC services.
-pub(crate) async fn trace_grpc_call(request: Request, next: Next) -> Response {
-    let method = request.uri().path().rsplit('/').next().unwrap_or_default().to_owned();
-    trace_call(request, next, |span, response| {
+/// A middleware layer for one gRPC method.
+pub(crate) async fn trace_grpc_call(
+    State(route): State<TracedRoute>,
+    request: Request,
+    next: Next,
+) -> Response {
+    trace_call(route, request, next, |span, response| {
         let status = Status::from_header_map(response.headers());
         let code = status.map_or(Code::Ok, |status| status.code());
-        // The name of an unknown method could be any text, so it is not recorded.
-        if code != Code::Unimplemented {
-            span.set_attribute("rpc.method", method);
-        }
+        span.set_attribute("rpc.method", route.name);
         span.set_attribute("rpc.grpc.status_code", i64::from(i32::from(code)));
     })
     .await
@@ -38,13 +64,13 @@ pub(crate) async fn trace_grpc_call(request: Request, next: Next) -> Response {
 /// A middleware layer for one HTTP route. The span is named after the route, because addresses
 /// contain ids.
 pub(crate) async fn trace_http_call(
-    State(route): State<&'static str>,
+    State(route): State<TracedRoute>,
     request: Request,
     next: Next,
 ) -> Response {
     let method = request.method().clone();
-    trace_call(request, next, |span, response| {
-        span.set_attribute("http.route", route);
+    trace_call(route, request, next, |span, response| {
+        span.set_attribute("http.route", route.name);
         span.set_attribute("http.request.method", method.as_str().to_owned());
         span.set_attribute("http.response.status_code", i64::from(response.status().as_u16()));
     })
@@ -52,17 +78,21 @@ pub(crate) async fn trace_http_call(
 }
 
 async fn trace_call(
+    route: TracedRoute,
     request: Request,
     next: Next,
     describe: impl FnOnce(&mut Span, &Response),
 ) -> Response {
     let parent = client_trace_context(request.headers());
     let started_at = SystemTime::now();
+    let timer = route.meter.start_timer();
     let span = traces::begin_span(CALL_SPAN_NAME, TraceSpanKind::Server, parent);
     let response = match &span {
         None => next.run(request).await,
         Some(span) => traces::run_in_trace_context(span.context(), next.run(request)).await,
     };
+    timer.finish(outcome_of_response(&response));
+
     let outcome = classify_response_failure(&response);
     let span = match (span, outcome) {
         (None, Err(_)) => traces::begin_failed_span(CALL_SPAN_NAME, TraceSpanKind::Server, parent),
@@ -74,6 +104,20 @@ async fn trace_call(
         span.end_with_outcome(outcome);
     }
     response
+}
+
+fn outcome_of_response(response: &Response) -> OperationOutcome {
+    if classify_response_failure(response).is_err() {
+        return OperationOutcome::Failed;
+    }
+
+    let status = Status::from_header_map(response.headers());
+    let has_grpc_error = status.is_some_and(|status| status.code() != Code::Ok);
+    if has_grpc_error || response.status().as_u16() >= 400 {
+        OperationOutcome::Rejected
+    } else {
+        OperationOutcome::Ok
+    }
 }
 
 /// The outcome for the trace. A caller's mistake does not count as a failure.
@@ -103,6 +147,19 @@ mod tests {
 
     fn grpc_response(code: Code) -> Response {
         Status::new(code, "x").into_http()
+    }
+
+    #[test]
+    fn metrics_tell_rejections_from_failures() {
+        for (response, outcome) in [
+            (http_response(200), OperationOutcome::Ok),
+            (http_response(429), OperationOutcome::Rejected),
+            (http_response(503), OperationOutcome::Failed),
+            (grpc_response(Code::NotFound), OperationOutcome::Rejected),
+            (grpc_response(Code::Internal), OperationOutcome::Failed),
+        ] {
+            assert_eq!(outcome_of_response(&response), outcome, "{response:?}");
+        }
     }
 
     #[test]

@@ -11,7 +11,7 @@ use axum::routing::{MethodRouter, get, post};
 pub(crate) struct RouteList<S = ()> {
     pub(crate) router: Router<S>,
     pub(crate) endpoints: Vec<(Method, &'static str)>,
-    /// Whether calls of the routes that are added are traced.
+    /// Whether calls of the routes that are added are traced and measured.
     is_traced: bool,
 }
 
@@ -43,7 +43,8 @@ impl<S: Clone + Send + Sync + 'static> RouteList<S> {
 
     fn add_route(mut self, method: Method, path: &'static str, mut route: MethodRouter<S>) -> Self {
         if self.is_traced {
-            route = route.layer(from_fn_with_state(path, call_traces::trace_http_call));
+            let traced = call_traces::TracedRoute::of_http_path(path);
+            route = route.layer(from_fn_with_state(traced, call_traces::trace_http_call));
         }
         self.router = self.router.route(path, route);
         self.endpoints.push((method, path));

@@ -5,13 +5,13 @@ use super::calls::admit_call;
 use super::request_check::max_request_bytes;
 use super::state::ApiState;
 use crate::admission::call_rejection::CallRejection;
-use crate::admission::call_traces::trace_grpc_call;
+use crate::admission::call_traces::{TracedRoute, trace_grpc_call};
 use crate::admission::media_types::accept_grpc_and_grpc_web;
 use crate::admission::peer_address::PeerAddress;
 use crate::admission::response_headers::cors_layer;
 use axum::Router;
 use axum::extract::Request;
-use axum::middleware::from_fn;
+use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, post};
 use bytes::Bytes;
@@ -29,14 +29,17 @@ use tower::service_fn;
 pub(crate) fn grpc_routes(gateway: &Arc<ApiState>) -> Router {
     let add_route = |router: Router, method: &'static ApiMethod| {
         let gateway = gateway.clone();
+        let traced = TracedRoute::of_grpc_method(method.descriptor.name());
         let mut route: MethodRouter = post(move |request| serve_method(gateway, method, request))
-            .route_layer(from_fn(accept_grpc_and_grpc_web));
+            .route_layer(from_fn_with_state(traced, trace_grpc_call));
+        // This layer is the outer one, because gRPC-Web moves the status into the body.
+        route = route.route_layer(from_fn(accept_grpc_and_grpc_web));
         if method.rules.cross_origin {
             route = route.layer(cors_layer());
         }
         router.route(&method.grpc_path, route)
     };
-    gateway.methods.iter().fold(Router::new(), add_route).route_layer(from_fn(trace_grpc_call))
+    gateway.methods.iter().fold(Router::new(), add_route)
 }
 
 async fn serve_method(

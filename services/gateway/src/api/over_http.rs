@@ -7,7 +7,7 @@ use super::request_check::max_request_bytes;
 use super::state::ApiState;
 use super::streams::AnswerStream;
 use crate::admission::call_rejection::CallRejection;
-use crate::admission::call_traces::trace_http_call;
+use crate::admission::call_traces::{TracedRoute, trace_http_call};
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
 use crate::admission::response_headers::cors_layer;
@@ -35,8 +35,9 @@ impl HttpMethods {
     pub(super) fn new(gateway: &Arc<ApiState>) -> Self {
         let build_route = |method: &'static ApiMethod| {
             let gateway = gateway.clone();
+            let traced = TracedRoute::of_http_method(method.descriptor.name(), &method.http_path);
             let mut route = any(move |request| serve_method(gateway, method, request))
-                .layer(from_fn_with_state(method.http_path.as_str(), trace_http_call));
+                .layer(from_fn_with_state(traced, trace_http_call));
             if method.rules.cross_origin {
                 route = route.layer(cors_layer());
             }

@@ -31,8 +31,6 @@ pub(crate) struct TransportMetrics {
     pub(crate) connections: Gauge,
     pub(crate) batches_in: Counter,
     pub(crate) bytes_in: Counter,
-    /// Requests from clients.
-    pub(crate) frames_in: Counter,
     /// Bytes sent to clients.
     pub(crate) bytes_out: Counter,
 }
@@ -70,7 +68,6 @@ impl GatewayMetrics {
                     connections: metric_catalog::GATEWAY_CONNECTIONS.with_labels([name]),
                     batches_in: metric_catalog::GATEWAY_RECEIVED_BATCHES.with_labels([name]),
                     bytes_in: metric_catalog::GATEWAY_RECEIVED_BYTES.with_labels([name]),
-                    frames_in: metric_catalog::GATEWAY_RECEIVED_FRAMES.with_labels([name]),
                     bytes_out: metric_catalog::GATEWAY_SENT_BYTES.with_labels([name]),
                 }
             }),

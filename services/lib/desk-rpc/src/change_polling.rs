@@ -2,6 +2,7 @@
 
 use crate::desk::Desk;
 use frontdesk_rpc::with_deadline;
+use frontdesk_telemetry::WorkCause;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -17,7 +18,7 @@ pub async fn poll_change_log(desk: Arc<dyn Desk>) {
     let mut failures = 0_u32;
     loop {
         let poll = desk.change_feed().catch_up(|after| desk.read_change_log(after));
-        match with_deadline(POLL_DEADLINE, "desk", poll).await {
+        match with_deadline(POLL_DEADLINE, "desk", WorkCause::Periodic.apply_to(poll)).await {
             Ok(()) => failures = 0,
             Err(error) => {
                 failures = failures.saturating_add(1);

@@ -1,8 +1,9 @@
 //! The deadlines of calls to other roles.
 //!
 //! Each call declares its deadline once, beside its route. A process reaches every role through
-//! `with_deadlines`, which enforces them also for a role in the same process. A caller therefore
-//! needs `with_deadline` only if it can wait less than that, or to limit several steps together.
+//! `with_deadlines`, which enforces them and measures the call, also for a role in the same process.
+//! A caller therefore needs `with_deadline` only if it can wait less than that, or to limit several
+//! steps together.
 
 use crate::ApiError;
 use std::sync::Arc;

@@ -11,6 +11,9 @@
 //! | `/*sqlite … */` | is used; PostgreSQL leaves it out |
 //! | `/*postgres … */` | is left out; PostgreSQL uses it |
 
+use crate::sql_words::split_sql_words;
+use crate::statement_kind::StatementKind;
+
 const SQLITE_REPLACEMENTS: [(&str, &str); 5] = [
     ("= ANY(ARRAY(", "IN (SELECT * FROM ("),
     ("= ANY(", "= ("),
@@ -58,13 +61,14 @@ impl Dialect {
 pub struct SqlText {
     pub sqlite: String,
     pub postgres: String,
+    pub kind: StatementKind,
 }
 
 impl SqlText {
     pub fn translate(text: std::fmt::Arguments<'_>) -> Self {
         let [sqlite, postgres] =
             [Dialect::Sqlite, Dialect::Postgres].map(|d| d.translate_statement(&text.to_string()));
-        Self { sqlite, postgres }
+        Self { kind: StatementKind::of_text(&postgres), sqlite, postgres }
     }
 }
 
@@ -86,10 +90,4 @@ fn remove_casts(text: &str) -> String {
     let first = parts.next();
     let is_of_type = |c: char| c.is_ascii_lowercase() || c == '[' || c == ']';
     first.into_iter().chain(parts.map(|part| part.trim_start_matches(is_of_type))).collect()
-}
-
-/// Leaves out layout and comments that begin with `--`.
-pub(crate) fn split_sql_words(sql: &str) -> impl Iterator<Item = &str> {
-    let lines = sql.lines().map(|line| line.split_once("--").map_or(line, |(code, _)| code));
-    lines.flat_map(str::split_whitespace)
 }

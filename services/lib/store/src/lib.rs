@@ -14,8 +14,11 @@ pub mod free_port;
 pub mod journal;
 pub mod migrations;
 mod packed_records;
+pub mod pool_meter;
 pub mod postgres;
 mod sql_common;
+mod sql_words;
 pub mod sqlite;
+pub mod statement_kind;
 #[cfg(any(test, feature = "conformance"))]
 pub mod test_server_folder;

@@ -1,7 +1,8 @@
 //! Decides which migrations a database lacks, and whether this program may use it. The table
 //! `migrations` lists those that have run. A released migration must never change.
 
-use crate::dialect::{Dialect, split_sql_words};
+use crate::dialect::Dialect;
+use crate::sql_words::split_sql_words;
 use frontdesk_core::format::{BinaryTooOld, DataFormat};
 use sha2::{Digest as _, Sha256};
 

@@ -31,6 +31,7 @@ impl MetricsHandle {
     /// Renders all metrics, including the resource usage of the process.
     pub fn render_prometheus_text(&self) -> String {
         let mut page = self.0.render();
+        crate::operations::append_operation_metrics(&mut page);
         crate::process_metrics::append_process_metrics(&mut page);
         page
     }

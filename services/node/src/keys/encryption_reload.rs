@@ -6,6 +6,7 @@ use frontdesk_desk_store::desk::{
     DeskDatabase, HeldKeys, KEY_REPORT_INTERVAL, KeyRotationError, UnreadableSecret,
 };
 use frontdesk_runtime::Supervisor;
+use frontdesk_telemetry::WorkCause;
 use futures::FutureExt as _;
 use std::io;
 use std::path::PathBuf;
@@ -47,7 +48,9 @@ impl EncryptionKeyReloader {
         loop {
             sleep(RELOAD_INTERVAL).await;
             // The roles report a database that is away.
-            let Ok(problem) = self.reload_keys().await else { continue };
+            let Ok(problem) = WorkCause::Periodic.apply_to(self.reload_keys()).await else {
+                continue;
+            };
             failures = if problem.is_some() { failures + 1 } else { 0 };
             if let Some(error) = problem.filter(|_| failures == FAILURES_BEFORE_LOG) {
                 tracing::error!(

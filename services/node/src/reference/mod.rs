@@ -77,8 +77,10 @@ fn limits_page() -> String {
 
 fn metrics_page() -> String {
     let row = |metric: Metric| {
-        let describe =
-            |label: &MetricLabel| format!("`{}`: {}", label.name, label.values.join(", "));
+        let describe = |label: &MetricLabel| match label.values {
+            [] => format!("`{}`: its name in the code", label.name),
+            values => format!("`{}`: {}", label.name, values.join(", ")),
+        };
         let labels = metric.labels.iter().map(describe).collect::<Vec<_>>().join("; ");
         let name = format!("`{}`", metric.name);
         let unit = metric.unit().unwrap_or_default().to_owned();
@@ -88,7 +90,7 @@ fn metrics_page() -> String {
     format!(
         "# Metrics\n\n\
          Each process serves the metrics of its roles at `/metrics`, in the format of Prometheus.\n\
-         Labels have only the values listed here. A histogram has the series `_bucket`, `_sum` and\n\
+         No label takes its value from a request. A histogram has the series `_bucket`, `_sum` and\n\
          `_count`.\n\n{}",
         table(["name", "kind", "unit", "labels", "meaning"], rows)
     )

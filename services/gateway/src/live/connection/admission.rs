@@ -9,10 +9,12 @@ use super::state::{ClientConnection, ConnectionStage};
 use super::transport::ClientTransport;
 use crate::admission::limiter::LimitPermit;
 use crate::live::frames::codec::MAX_BATCH_BYTES;
+use crate::live::requests::start_request_timer;
 use crate::live::state::LiveState;
 use frontdesk_core::limits::{LimitExceeded, Resource};
 use frontdesk_proto::v1::{ClientFrame, client_frame::Request};
 use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::operations::OperationOutcome;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -74,7 +76,13 @@ impl<C: ClientTransport> ClientConnection<C> {
         for frame in std::mem::take(&mut self.backlog) {
             if !is_rejected(&frame) {
                 self.backlog.push_back(frame);
-            } else if !matches!(
+                continue;
+            }
+
+            if let Some(request) = &frame.request {
+                start_request_timer(request).finish(OperationOutcome::Rejected);
+            }
+            if !matches!(
                 frame.request,
                 Some(Request::Pong(_) | Request::Typing(_) | Request::Viewing(_))
             ) {

@@ -136,7 +136,6 @@ impl<C: ClientTransport> ClientConnection<C> {
                 metrics.bytes_in.increment(bytes.len() as u64);
                 match codec::decode_client_batch(self.outbox.format(), &bytes) {
                     Ok(frames) => {
-                        metrics.frames_in.increment(frames.len() as u64);
                         self.backlog = frames.into();
                         self.admit_backlog();
                         None
@@ -178,7 +177,9 @@ impl<C: ClientTransport> ClientConnection<C> {
             OrderedRequestResult::AnswerPending(future) => {
                 self.running_requests.add_request(future)
             }
-            OrderedRequestResult::RefreshChecked(id, token) => self.answer_refresh(id, token),
+            OrderedRequestResult::RefreshChecked(id, token, timer) => {
+                self.answer_refresh(id, token, timer)
+            }
             OrderedRequestResult::HelloAccepted(opened) => self.complete_hello(opened),
             OrderedRequestResult::HelloRejected(id, HelloError(code, error)) => {
                 self.send_error(id, &error, None);

@@ -17,6 +17,8 @@ use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{self, ClientFrame, client_frame::Request, server_frame::Frame};
 use frontdesk_rpc::ApiError;
+use frontdesk_rpc::calls::{outcome_of_answer, outcome_of_error};
+use frontdesk_telemetry::operations::{OperationOutcome, OperationTimer};
 use frontdesk_telemetry::traces::{self, Span};
 use futures::future::BoxFuture;
 use std::collections::VecDeque;
@@ -53,20 +55,33 @@ impl<C: ClientTransport> ClientConnection<C> {
 
     fn dispatch_request(&mut self, frame: ClientFrame) -> Option<ConnectionEnd> {
         let ClientFrame { id, request } = frame;
-        match (&self.stage, request) {
-            (ConnectionStage::Open(_), Some(Request::Pong(_))) => None,
-            (ConnectionStage::Open(_), request) => {
-                self.dispatch_after_hello(id, request);
+        let timed_request =
+            request.map(|request| (requests::start_request_timer(&request), request));
+        match (&self.stage, timed_request) {
+            (ConnectionStage::Open(_), Some((timer, Request::Pong(_)))) => {
+                timer.finish(OperationOutcome::Ok);
                 None
             }
-            (ConnectionStage::AwaitingHello { .. }, Some(Request::Hello(hello))) => {
+            (ConnectionStage::Open(_), Some((timer, request))) => {
+                self.dispatch_after_hello(id, request, timer);
+                None
+            }
+            (ConnectionStage::Open(_), None) => {
+                let reason = "this gateway does not know this kind of request";
+                self.reject_request(id, &ApiError::Unimplemented(reason.into()));
+                None
+            }
+            (ConnectionStage::AwaitingHello { .. }, Some((timer, Request::Hello(hello)))) => {
                 self.stage = ConnectionStage::Opening;
                 self.outbox.hold_frames();
-                self.ordered_request = Some(self.begin_opening_connection(id, hello));
+                self.ordered_request = Some(self.begin_opening_connection(id, hello, timer));
                 self.reset_deadline_timer();
                 None
             }
-            (ConnectionStage::AwaitingHello { .. } | ConnectionStage::Opening, _) => {
+            (ConnectionStage::AwaitingHello { .. } | ConnectionStage::Opening, early_request) => {
+                if let Some((timer, _)) = early_request {
+                    timer.finish(OperationOutcome::Rejected);
+                }
                 let reason = "the first request must be Hello";
                 self.send_error(id, &ApiError::InvalidArgument(reason.into()), None);
                 Some(ConnectionEnd::ClosedByGateway(CloseCode::ProtocolError, reason))
@@ -78,6 +93,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         &self,
         id: u32,
         hello: v1::Hello,
+        timer: OperationTimer,
     ) -> BoxFuture<'static, OrderedRequestResult> {
         let origin = self.origin.clone();
         let shared = self.shared.clone();
@@ -85,43 +101,44 @@ impl<C: ClientTransport> ClientConnection<C> {
         let connection = self.id;
         Box::pin(async move {
             match hello::open_connection(shared, outbox, connection, origin, hello, id).await {
-                Ok(opened) => OrderedRequestResult::HelloAccepted(opened),
-                Err(error) => OrderedRequestResult::HelloRejected(id, error),
+                Ok(opened) => {
+                    timer.finish(OperationOutcome::Ok);
+                    OrderedRequestResult::HelloAccepted(opened)
+                }
+                Err(rejection) => {
+                    timer.finish(outcome_of_error(&rejection.1));
+                    OrderedRequestResult::HelloRejected(id, rejection)
+                }
             }
         })
     }
 
-    fn dispatch_after_hello(&mut self, id: u32, request: Option<Request>) {
-        if let (ConnectionStage::Open(open), Some(request)) = (&self.stage, &request)
-            && let Err(error) = requests::check_request_scope(&open.client.basis, request)
-                .and_then(|()| requests::check_request_role(open.client.principal().role, request))
+    fn dispatch_after_hello(&mut self, id: u32, request: Request, timer: OperationTimer) {
+        let ConnectionStage::Open(open) = &self.stage else { return };
+        if let Err(error) = requests::check_request_scope(&open.client.basis, &request)
+            .and_then(|()| requests::check_request_role(open.client.principal().role, &request))
         {
+            timer.finish(outcome_of_error(&error));
             self.trace_failed_request(&error);
-            return self.send_error(id, &error, conversation_for_error(id, request));
+            return self.send_error(id, &error, conversation_for_error(id, &request));
         }
 
-        let is_checked = match (&self.stage, &request) {
-            (ConnectionStage::Open(open), Some(send @ Request::Send(_))) => {
-                requests::find_unchecked_conversation(&open.client, send).is_none()
+        let is_checked = matches!(request, Request::Send(_))
+            && requests::find_unchecked_conversation(&open.client, &request).is_none();
+        match request {
+            Request::Hello(_) => {
+                timer.finish(OperationOutcome::Rejected);
+                let error = ApiError::InvalidArgument("Hello may be sent only once".into());
+                self.reject_request(id, &error);
             }
-            _ => false,
-        };
-        let rejection = match request {
-            None => {
-                ApiError::Unimplemented("this gateway does not know this kind of request".into())
-            }
-            Some(Request::Hello(_)) => {
-                ApiError::InvalidArgument("Hello may be sent only once".into())
-            }
-            Some(Request::RefreshToken(refresh)) => return self.start_refresh(id, refresh.token),
-            Some(Request::Send(send))
+            Request::RefreshToken(refresh) => self.start_refresh(id, refresh.token, timer),
+            Request::Send(send)
                 if is_checked && send.attachment_ids.is_empty() && send.answer.is_none() =>
             {
-                return self.start_send_message(id, send, Instant::now());
+                self.start_send_message(id, send, timer);
             }
-            Some(request) => return self.start_request(id, request),
-        };
-        self.reject_request(id, &rejection);
+            request => self.start_request(id, request, timer),
+        }
     }
 
     /// Starts a span for a request if its trace is recorded.
@@ -138,11 +155,12 @@ impl<C: ClientTransport> ClientConnection<C> {
     }
 
     /// Sends a message. Nearly all requests are of this kind.
-    fn start_send_message(&mut self, id: u32, send: v1::SendMessage, now: Instant) {
+    fn start_send_message(&mut self, id: u32, send: v1::SendMessage, timer: OperationTimer) {
         let ConnectionStage::Open(open) = &self.stage else {
             return;
         };
 
+        let now = Instant::now();
         let conversation = send.conversation_id.parse();
         let span = self.begin_request_span("send");
         let trace = span.as_ref().map(Span::context);
@@ -151,11 +169,13 @@ impl<C: ClientTransport> ClientConnection<C> {
         });
         match submitted {
             Ok(message) => {
-                if self.running_requests.add_message(id, message.with_request_span(span), now) {
+                let message = message.with_request_span(span);
+                if self.running_requests.add_message(id, message, timer, now) {
                     self.reset_deadline_timer();
                 }
             }
             Err(error) => {
+                timer.finish(outcome_of_error(&error));
                 match span {
                     Some(span) => span.end_as_failed(error.metric_label()),
                     None => self.trace_failed_request(&error),
@@ -165,7 +185,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         }
     }
 
-    fn start_request(&mut self, id: u32, request: Request) {
+    fn start_request(&mut self, id: u32, request: Request, timer: OperationTimer) {
         let ConnectionStage::Open(open) = &self.stage else {
             return;
         };
@@ -177,7 +197,10 @@ impl<C: ClientTransport> ClientConnection<C> {
             self.running_accepts.push((id, accept.conversation_id.clone()));
         }
 
-        let to_reply = move |answer| RequestReply { id, answer, conversation, is_traced };
+        let to_reply = move |answer: Result<Option<Frame>, ApiError>| {
+            timer.finish(outcome_of_answer(&answer));
+            RequestReply { id, answer, conversation, is_traced }
+        };
         let execution = match span {
             None => requests::handle_request(&open.client, request),
             Some(span) => {
@@ -207,21 +230,27 @@ impl<C: ClientTransport> ClientConnection<C> {
     }
 
     /// The site may have stopped allowing anonymous visitors since their Hello.
-    fn start_refresh(&mut self, id: u32, token: String) {
+    fn start_refresh(&mut self, id: u32, token: String, timer: OperationTimer) {
         let ConnectionStage::Open(open) = &self.stage else { return };
         let client = open.client.clone();
         if client.principal().role != UserRole::Visitor || !client.basis.is_ordinary() {
-            return self.answer_refresh(id, Ok(token));
+            return self.answer_refresh(id, Ok(token), timer);
         }
         self.ordered_request = Some(Box::pin(async move {
             let site = client.shared.deps.load_site(&client.principal().site).await;
             let checked = site.and_then(|site| check_anonymous_visitors_allowed(&site));
-            OrderedRequestResult::RefreshChecked(id, checked.map(|()| token))
+            OrderedRequestResult::RefreshChecked(id, checked.map(|()| token), timer)
         }));
     }
 
-    pub(super) fn answer_refresh(&mut self, id: u32, token: Result<String, ApiError>) {
+    pub(super) fn answer_refresh(
+        &mut self,
+        id: u32,
+        token: Result<String, ApiError>,
+        timer: OperationTimer,
+    ) {
         let answer = token.and_then(|token| self.refresh_token(&token)).map(Some);
+        timer.finish(outcome_of_answer(&answer));
         self.send_reply(RequestReply { id, answer, conversation: None, is_traced: false });
     }
 

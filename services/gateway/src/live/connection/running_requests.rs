@@ -8,6 +8,8 @@ use frontdesk_core::conversation::CommandOutcome;
 use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_rpc::ApiError;
+use frontdesk_rpc::calls::outcome_of_answer;
+use frontdesk_telemetry::operations::{OperationOutcome, OperationTimer};
 use frontdesk_telemetry::slow_steps::MessageStep;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -44,6 +46,7 @@ enum RunningRequest {
         id: u32,
         deadline: Instant,
         message: PendingMessage,
+        metrics_timer: OperationTimer,
     },
     /// A request with its own time limit.
     Other(BoxFuture<'static, RequestReply>),
@@ -59,11 +62,12 @@ impl RunningRequests {
         &mut self,
         id: u32,
         mut message: PendingMessage,
+        metrics_timer: OperationTimer,
         now: Instant,
     ) -> bool {
         message.outcome.remove_deadline();
         let deadline = now + MESSAGE_DEADLINE;
-        self.requests.push(RunningRequest::Message { id, deadline, message });
+        self.requests.push(RunningRequest::Message { id, deadline, message, metrics_timer });
         let is_first = self.next_overdue_check.is_none();
         self.next_overdue_check.get_or_insert(deadline);
         is_first
@@ -122,7 +126,8 @@ impl RunningRequest {
 
     fn into_timeout_reply(self) -> Option<RequestReply> {
         match self {
-            Self::Message { id, mut message, .. } => {
+            Self::Message { id, mut message, metrics_timer, .. } => {
+                metrics_timer.finish(OperationOutcome::Failed);
                 let subject = ("conversation", message.conversation);
                 MessageStep::Acknowledgement.report_if_slow(MESSAGE_DEADLINE, subject);
                 let error = ApiError::unavailable("sessions did not answer in time");
@@ -142,8 +147,9 @@ impl Future for RunningRequest {
             Self::Other(reply) => {
                 reply.poll_unpin(cx).map(|reply| CompletedRequest::Reply(Box::new(reply)))
             }
-            Self::Message { id, deadline, message } => {
+            Self::Message { id, deadline, message, metrics_timer } => {
                 let outcome = std::task::ready!(message.outcome.poll_unpin(cx));
+                metrics_timer.set_outcome(outcome_of_answer(&outcome));
                 let received_at = *deadline - MESSAGE_DEADLINE;
                 Poll::Ready(finish_message_request(*id, received_at, message, outcome))
             }
@@ -191,11 +197,16 @@ mod tests {
     use frontdesk_core::ids::{ConversationId, Seq};
     use frontdesk_core::time::Timestamp;
     use frontdesk_rpc::api::command_reply::CommandReplyFuture;
+    use frontdesk_telemetry::operations::API_REQUESTS;
     use std::future::poll_fn;
     use tokio::sync::oneshot;
     use uuid::Uuid;
 
     type OutcomeSender = oneshot::Sender<Result<CommandOutcome, ApiError>>;
+
+    fn new_timer() -> OperationTimer {
+        API_REQUESTS.register_meter(["send", "live"]).start_timer()
+    }
 
     fn new_pending_message() -> (OutcomeSender, PendingMessage) {
         let (answer, outcome_receiver) = oneshot::channel();
@@ -209,11 +220,11 @@ mod tests {
     async fn overdue_messages_fail_while_others_wait() {
         let mut running_requests = RunningRequests::default();
         let (_never, first) = new_pending_message();
-        assert!(running_requests.add_message(1, first, Instant::now()));
+        assert!(running_requests.add_message(1, first, new_timer(), Instant::now()));
         assert!(running_requests.time_out_overdue_requests(Instant::now()).is_empty());
         tokio::time::advance(Duration::from_secs(1)).await;
         let (answer, second) = new_pending_message();
-        assert!(!running_requests.add_message(2, second, Instant::now()));
+        assert!(!running_requests.add_message(2, second, new_timer(), Instant::now()));
 
         tokio::time::advance(MESSAGE_DEADLINE - Duration::from_secs(1)).await;
         assert_eq!(running_requests.next_overdue_check(), Some(Instant::now()));
@@ -246,7 +257,7 @@ mod tests {
     async fn burst_of_answers_keeps_its_order() {
         let mut requests = RunningRequests::default();
         for id in 0..256 {
-            requests.add_message(id, new_pending_message().1, Instant::now());
+            requests.add_message(id, new_pending_message().1, new_timer(), Instant::now());
         }
         for id in 0..256 {
             let completed = poll_fn(|cx| requests.poll_completed_request(cx)).await;
@@ -258,7 +269,7 @@ mod tests {
     async fn lost_answer_becomes_error_with_conversation_id() {
         let mut running_requests = RunningRequests::default();
         let (answer, message) = new_pending_message();
-        running_requests.add_message(3, message, Instant::now());
+        running_requests.add_message(3, message, new_timer(), Instant::now());
         drop(answer);
         let CompletedRequest::Reply(reply) =
             poll_fn(|cx| running_requests.poll_completed_request(cx)).await

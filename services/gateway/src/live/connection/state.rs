@@ -11,6 +11,7 @@ use crate::live::state::LiveState;
 use frontdesk_core::ids::ConnectionId;
 use frontdesk_proto::v1::ClientFrame;
 use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::operations::OperationTimer;
 use futures::future::BoxFuture;
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -63,7 +64,7 @@ pub(super) enum OrderedRequestResult {
     HelloAccepted(Box<AuthenticatedConnection>),
     HelloRejected(u32, HelloError),
     /// The id of a `RefreshToken`, and its token unless the site rejects the client.
-    RefreshChecked(u32, Result<String, ApiError>),
+    RefreshChecked(u32, Result<String, ApiError>, OperationTimer),
 }
 
 impl<C: ClientTransport> ClientConnection<C> {

@@ -12,7 +12,7 @@ use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::list_requests::VIEWS_FEATURE;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::LogLimit;
+use frontdesk_telemetry::{LogLimit, WorkCause};
 use std::collections::BTreeMap;
 use std::mem::take;
 use std::sync::Arc;
@@ -132,11 +132,11 @@ impl SiteListReader {
     /// Returns whether work is left. Only a regular round serves all connections.
     async fn run_round(&mut self, is_regular: bool) -> Result<bool, ApiError> {
         if is_regular {
-            self.read_revisions().await?;
+            WorkCause::Periodic.apply_to(self.read_revisions()).await?;
         }
         let has_more_rows = self.update_index().await?;
         if is_regular {
-            self.find_plain_messages().await;
+            WorkCause::Periodic.apply_to(self.find_plain_messages()).await;
         }
         let site = self.live.deps.load_site(&self.site).await?;
         self.update_definitions_tag(&site);
@@ -199,7 +199,8 @@ impl SiteListReader {
             } else if !self.is_index_behind {
                 break;
             }
-            self.read_changes(is_repair_due).await?;
+            let cause = WorkCause::periodic_if(!self.is_index_behind);
+            cause.apply_to(self.read_changes(is_repair_due)).await?;
         }
         Ok(self.is_index_behind)
     }

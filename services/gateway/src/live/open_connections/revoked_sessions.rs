@@ -8,6 +8,7 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
+use frontdesk_telemetry::WorkCause;
 use futures::future::join3;
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,6 +38,7 @@ pub(crate) async fn watch_revoked_sessions(shared: Arc<LiveState>) {
             }
         }
     };
+    let regularly = WorkCause::Periodic.apply_to(regularly);
     let watching = join3(after_changes, regularly, watch_deleted_sites(&shared));
     shared.stopping.run_until_cancelled(watching).await;
 }

@@ -31,7 +31,7 @@ mod visitor;
 pub(crate) use common::submit_message;
 pub(crate) use pending_message::PendingMessage;
 pub(crate) use queue_guard::{find_unchecked_conversation, handle_request};
-pub(crate) use request_names::{request_conversation_id, request_name};
+pub(crate) use request_names::{request_conversation_id, request_name, start_request_timer};
 pub(crate) use request_scopes::{check_request_role, check_request_scope};
 pub(crate) use request_tracing::trace_request;
 

@@ -1,50 +1,71 @@
-//! Names of requests and the conversations they refer to, for errors and traces.
+//! Names of requests and the conversations they refer to, for errors, traces and metrics.
 
 use frontdesk_proto::v1::client_frame::Request;
+use frontdesk_telemetry::operations::{API_REQUESTS, OperationMeter, OperationTimer};
+use std::sync::LazyLock;
 
-/// The request's name in the schema.
-pub(crate) const fn request_name(request: &Request) -> &'static str {
-    match request {
-        Request::Start(_) => "start",
-        Request::Rate(_) => "rate",
-        Request::Reopen(_) => "reopen",
-        Request::ProvideContact(_) => "provide_contact",
-        Request::ViewPage(_) => "view_page",
-        Request::EmailTranscript(_) => "email_transcript",
-        Request::Send(_) => "send",
-        Request::Typing(_) => "typing",
-        Request::Viewing(_) => "viewing",
-        Request::MarkRead(_) => "mark_read",
-        Request::Resolve(_) => "resolve",
-        Request::Subscribe(_) => "subscribe",
-        Request::Unsubscribe(_) => "unsubscribe",
-        Request::GetHistory(_) => "get_history",
-        Request::ListConversations(_) => "list_conversations",
-        Request::SetStatus(_) => "set_status",
-        Request::AcceptOffer(_) => "accept_offer",
-        Request::DeclineOffer(_) => "decline_offer",
-        Request::AddNote(_) => "add_note",
-        Request::Transfer(_) => "transfer",
-        Request::SetTags(_) => "set_tags",
-        Request::Snooze(_) => "snooze",
-        Request::Wake(_) => "wake",
-        Request::SetFields(_) => "set_fields",
-        Request::WatchInbox(_) => "watch_inbox",
-        Request::ListTeam(_) => "list_team",
-        Request::ListMacros(_) => "list_macros",
-        Request::RunMacro(_) => "run_macro",
-        Request::Invite(_) => "invite",
-        Request::Join(_) => "join",
-        Request::Leave(_) => "leave",
-        Request::Whisper(_) => "whisper",
-        Request::TakeOver(_) => "take_over",
-        Request::ForceRelease(_) => "force_release",
-        Request::SetPriority(_) => "set_priority",
-        Request::WatchBoard(_) => "watch_board",
-        Request::Hello(_) => "hello",
-        Request::RefreshToken(_) => "refresh_token",
-        Request::Pong(_) => "pong",
-    }
+macro_rules! declare_request_names {
+    ($($Case:ident => $name:literal,)+) => {
+        /// The request's name in the schema.
+        pub(crate) const fn request_name(request: &Request) -> &'static str {
+            match request {
+                $(Request::$Case(_) => $name,)+
+            }
+        }
+
+        /// Each case keeps its own meter, so that a message needs no look-up.
+        pub(crate) fn start_request_timer(request: &Request) -> OperationTimer {
+            match request {
+                $(Request::$Case(_) => {
+                    static METER: LazyLock<&OperationMeter> =
+                        LazyLock::new(|| API_REQUESTS.register_meter([$name, "live"]));
+                    METER.start_timer()
+                })+
+            }
+        }
+    };
+}
+
+declare_request_names! {
+    Start => "start",
+    Rate => "rate",
+    Reopen => "reopen",
+    ProvideContact => "provide_contact",
+    ViewPage => "view_page",
+    EmailTranscript => "email_transcript",
+    Send => "send",
+    Typing => "typing",
+    Viewing => "viewing",
+    MarkRead => "mark_read",
+    Resolve => "resolve",
+    Subscribe => "subscribe",
+    Unsubscribe => "unsubscribe",
+    GetHistory => "get_history",
+    ListConversations => "list_conversations",
+    SetStatus => "set_status",
+    AcceptOffer => "accept_offer",
+    DeclineOffer => "decline_offer",
+    AddNote => "add_note",
+    Transfer => "transfer",
+    SetTags => "set_tags",
+    Snooze => "snooze",
+    Wake => "wake",
+    SetFields => "set_fields",
+    WatchInbox => "watch_inbox",
+    ListTeam => "list_team",
+    ListMacros => "list_macros",
+    RunMacro => "run_macro",
+    Invite => "invite",
+    Join => "join",
+    Leave => "leave",
+    Whisper => "whisper",
+    TakeOver => "take_over",
+    ForceRelease => "force_release",
+    SetPriority => "set_priority",
+    WatchBoard => "watch_board",
+    Hello => "hello",
+    RefreshToken => "refresh_token",
+    Pong => "pong",
 }
 
 /// The conversation that a request refers to, for its error.

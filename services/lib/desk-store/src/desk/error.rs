@@ -2,7 +2,6 @@
 
 use frontdesk_core::problem;
 use frontdesk_proto::ApiError;
-use frontdesk_runtime::TooManyWaiting;
 
 /// Why a call failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -26,12 +25,6 @@ pub enum DeskStoreError {
     /// Stored data cannot be read, because of a defect or a damaged file.
     #[error("cannot read stored desk data: {0}")]
     Damaged(String),
-}
-
-impl From<TooManyWaiting> for DeskStoreError {
-    fn from(error: TooManyWaiting) -> Self {
-        Self::Unavailable(error.to_string())
-    }
 }
 
 impl From<DeskStoreError> for ApiError {

@@ -10,10 +10,12 @@ use crate::desk::{
 use async_trait::async_trait;
 use bytes::BytesMut;
 use frontdesk_runtime::{FairTurns, TurnLimits, tasks};
+use frontdesk_store::pool_meter::PoolMeter;
 use frontdesk_store::postgres::connection_pool::PostgresConnection;
 use frontdesk_store::postgres::error::StatementError;
 use frontdesk_store::postgres::schema_migration::migrate_schemas;
 use frontdesk_store::postgres::{PostgresOpenError, PostgresSettings};
+use frontdesk_telemetry::WorkCause;
 use parking_lot::Mutex;
 use std::error::Error;
 use tokio_postgres::types::{FromSql, IsNull, ToSql, Type, to_sql_checked};
@@ -38,6 +40,7 @@ pub(crate) struct PostgresDesk {
     pub(super) long_read_pool: FairPostgresPool,
     pub(super) index_writer_pool: FairPostgresPool,
     transaction_turns: FairTurns,
+    transaction_meter: PoolMeter,
     /// Each transaction takes one out, so a cancelled one closes it and is undone.
     idle_transaction_connections: Mutex<Vec<PostgresConnection>>,
 }
@@ -51,10 +54,15 @@ impl PostgresDesk {
         migrate_schemas(settings, &[SHARED_SCHEMAS, schemas].concat()).await?;
         Ok(Self {
             settings: settings.clone(),
-            pool: FairPostgresPool::new(settings, SHORT_STATEMENT_TURNS)?,
-            long_read_pool: FairPostgresPool::new(settings, LONG_READ_TURNS)?,
-            index_writer_pool: FairPostgresPool::new(settings, INDEX_WRITER_TURNS)?,
+            pool: FairPostgresPool::new("desk-store", settings, SHORT_STATEMENT_TURNS)?,
+            long_read_pool: FairPostgresPool::new("desk-reader", settings, LONG_READ_TURNS)?,
+            index_writer_pool: FairPostgresPool::new(
+                "search-writer",
+                settings,
+                INDEX_WRITER_TURNS,
+            )?,
             transaction_turns: FairTurns::new(TRANSACTION_TURNS),
+            transaction_meter: PoolMeter::new("desk-transaction", TRANSACTION_TURNS.slots.into()),
             idle_transaction_connections: Mutex::default(),
         })
     }
@@ -69,9 +77,13 @@ impl PostgresDesk {
 
     async fn run_transaction(&self, statements: &[Statement]) -> StoreResult<StatementOutcome> {
         let site = site_of_statements(statements);
-        let turn = take_turn_within(self.settings.answer_timeout(), &self.transaction_turns, site);
-        let _turn = turn.await.map_err(unavailable)?;
-        let connection = self.take_transaction_connection().await.map_err(unavailable)?;
+        let borrowing = async {
+            let turn =
+                take_turn_within(self.settings.answer_timeout(), &self.transaction_turns, site);
+            let turn = turn.await.map_err(unavailable)?;
+            StoreResult::Ok((turn, self.take_transaction_connection().await.map_err(unavailable)?))
+        };
+        let ((_turn, connection), _in_use) = self.transaction_meter.measure_wait(borrowing).await?;
 
         connection.query_rows("BEGIN", &[]).await.map_err(unavailable)?;
         let result = run_in_order(&connection, statements).await;
@@ -90,13 +102,12 @@ impl DeskDriver for PostgresDesk {
         };
         let pool = if statement.is_long_read { &self.long_read_pool } else { &self.pool };
         let borrowed = pool.borrow_connection(site_of_statements(&statements)).await;
-        let (turn, connection) = borrowed.map_err(unavailable)?;
+        let borrowed = borrowed.map_err(unavailable)?;
 
         // The server works on if the caller leaves, so the connection is not free before the answer.
-        let running = tasks::spawn("postgres.desk_statement", async move {
-            let _held_until_done = turn;
-            run_in_order(&connection, &statements).await
-        });
+        let running = async move { run_in_order(borrowed.connection(), &statements).await };
+        let running =
+            tasks::spawn("postgres.desk_statement", WorkCause::current().apply_to(running));
         running.await.map_err(unavailable)?
     }
 }

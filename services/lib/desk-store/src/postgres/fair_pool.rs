@@ -2,6 +2,7 @@
 
 use frontdesk_core::ids::SiteId;
 use frontdesk_runtime::{FairTurn, FairTurns, TurnLimits};
+use frontdesk_store::pool_meter::GaugeShare;
 use frontdesk_store::postgres::connection_pool::{PostgresConnection, PostgresPool, QueryParams};
 use frontdesk_store::postgres::error::StatementError;
 use frontdesk_store::postgres::{PostgresOpenError, PostgresSettings};
@@ -15,27 +16,45 @@ pub(super) struct FairPostgresPool {
     max_wait: Duration,
 }
 
+/// No other caller gets the connection until this is dropped.
+pub(super) struct BorrowedConnection {
+    connection: Arc<PostgresConnection>,
+    _in_use: GaugeShare,
+    _turn: FairTurn,
+}
+
+impl BorrowedConnection {
+    pub(super) fn connection(&self) -> &PostgresConnection {
+        &self.connection
+    }
+}
+
 impl FairPostgresPool {
     /// Each connection opens when it is first used.
     pub(super) fn new(
+        name: &'static str,
         settings: &PostgresSettings,
         limits: TurnLimits,
     ) -> Result<Self, PostgresOpenError> {
         Ok(Self {
-            connections: PostgresPool::new(settings, limits.slots)?,
+            connections: PostgresPool::new(name, settings, limits.slots)?,
             turns: FairTurns::new(limits),
             max_wait: settings.answer_timeout(),
         })
     }
 
-    /// The connection is the caller's until the turn is dropped.
     pub(super) async fn borrow_connection(
         &self,
         site: Option<&SiteId>,
-    ) -> Result<(FairTurn, Arc<PostgresConnection>), StatementError> {
-        let turn = take_turn_within(self.max_wait, &self.turns, site).await?;
-        let connection = self.connections.get_or_open_preferred_connection(turn.slot()).await?;
-        Ok((turn, connection))
+    ) -> Result<BorrowedConnection, StatementError> {
+        let borrowing = async {
+            let turn = take_turn_within(self.max_wait, &self.turns, site).await?;
+            let connection = self.connections.get_or_open_preferred_connection(turn.slot()).await?;
+            Ok::<_, StatementError>((turn, connection))
+        };
+        let ((_turn, connection), _in_use) =
+            self.connections.meter().measure_wait(borrowing).await?;
+        Ok(BorrowedConnection { connection, _in_use, _turn })
     }
 
     pub(super) async fn query_rows(
@@ -44,8 +63,8 @@ impl FairPostgresPool {
         sql: &'static str,
         params: QueryParams<'_>,
     ) -> Result<Vec<Row>, StatementError> {
-        let (_turn, connection) = self.borrow_connection(Some(site)).await?;
-        connection.query_rows(sql, params).await
+        let borrowed = self.borrow_connection(Some(site)).await?;
+        borrowed.connection().query_rows(sql, params).await
     }
 }
 

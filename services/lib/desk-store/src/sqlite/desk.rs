@@ -15,6 +15,9 @@ use frontdesk_store::sqlite::database_file::{
 };
 use frontdesk_store::sqlite::thread_pool::{DatabaseThreadPool, ThreadPriority};
 use frontdesk_store::sqlite::{DataFolder, SqliteOpenError};
+use frontdesk_store::sqlite_step;
+use frontdesk_store::statement_kind::StatementEffect;
+use frontdesk_telemetry::operations::OperationOutcome;
 use rusqlite::Connection;
 use rusqlite::ffi::{
     SQLITE_CONSTRAINT_FOREIGNKEY, SQLITE_CONSTRAINT_PRIMARYKEY, SQLITE_CONSTRAINT_UNIQUE,
@@ -82,9 +85,8 @@ impl DeskDriver for SqliteDesk {
             false => (&self.database_thread, &self.short_work_turns),
         };
 
-        let turn = turns.take_turn(site_of_statements(&statements)).await?;
-        let task = threads.run_task(move |connection| {
-            let _held_until_done = turn;
+        let site = site_of_statements(&statements).cloned();
+        let task = threads.run_task_in_turn(turns, site.as_ref(), move |connection| {
             run_transaction(connection, &statements)
         });
         task.await.map_err(task_error_to_desk_error)?
@@ -112,22 +114,44 @@ fn run_transaction(
     let transaction = connection.transaction()?;
     let mut first_outcome = None;
     for statement in statements {
-        let checked = match run_statement(&transaction, statement) {
-            Ok(outcome) => statement.check_outcome(outcome),
-            Err(error) => match error.sqlite_error().map(|error| error.extended_code.get()) {
-                Some(SQLITE_CONSTRAINT_UNIQUE | SQLITE_CONSTRAINT_PRIMARYKEY) => {
-                    Err(DeskStoreError::Taken(statement.taken_object))
-                }
-                Some(SQLITE_CONSTRAINT_FOREIGNKEY) => Err(DeskStoreError::Missing("site")),
-                _ => return Err(error),
-            },
-        };
-        match checked {
+        match measure_statement(&transaction, statement)?
+            .and_then(|outcome| statement.check_outcome(outcome))
+        {
             Ok(outcome) => first_outcome = first_outcome.or(Some(outcome)),
             rejection => return Ok(rejection),
         }
     }
-    transaction.commit().map(|()| Ok(first_outcome.unwrap_or_default()))
+
+    if statements.iter().any(|statement| statement.text.kind.effect == StatementEffect::Writes) {
+        sqlite_step!(writes "commit").measure_step(|| transaction.commit())?;
+    } else {
+        transaction.commit()?;
+    }
+    Ok(Ok(first_outcome.unwrap_or_default()))
+}
+
+/// Runs a statement, and turns a violated key into a rejection.
+fn measure_statement(
+    connection: &Connection,
+    statement: &Statement,
+) -> rusqlite::Result<StoreResult<StatementOutcome>> {
+    let timer = statement.text.kind.start_timer();
+    let result = run_statement(connection, statement).map(Ok).or_else(|error| {
+        match error.sqlite_error().map(|error| error.extended_code.get()) {
+            Some(SQLITE_CONSTRAINT_UNIQUE | SQLITE_CONSTRAINT_PRIMARYKEY) => {
+                Ok(Err(DeskStoreError::Taken(statement.taken_object)))
+            }
+            Some(SQLITE_CONSTRAINT_FOREIGNKEY) => Ok(Err(DeskStoreError::Missing("site"))),
+            _ => Err(error),
+        }
+    });
+
+    timer.finish(match &result {
+        Ok(Ok(_)) => OperationOutcome::Ok,
+        Ok(Err(_)) => OperationOutcome::Rejected,
+        Err(_) => OperationOutcome::Failed,
+    });
+    result
 }
 
 /// Runs it once, or once for each position of its lists.

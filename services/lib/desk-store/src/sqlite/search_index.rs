@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_desk_core::search::{IndexEntry, IndexPosition, IndexQuery, Term};
 use frontdesk_store::sqlite::database_file::{retry_wal_truncation, truncate_wal};
+use frontdesk_store::sqlite_step;
 use rusqlite::{Connection, OptionalExtension as _, params};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -43,7 +44,10 @@ impl SearchIndexStore for SqliteDesk {
             let entries = conversations.into_iter().map(|id| select_entry(connection, &site, id));
             entries.collect::<rusqlite::Result<Vec<_>>>()
         };
-        let stored = self.search_file.run_on_writer(select_all).await?;
+        let stored = self
+            .search_file
+            .run_on_writer(sqlite_step!(reads "search_load_terms"), select_all)
+            .await?;
         Ok(stored.into_iter().flatten().map(|entry| (entry.conversation, entry.terms)).collect())
     }
 
@@ -53,7 +57,8 @@ impl SearchIndexStore for SqliteDesk {
         entries: Vec<IndexEntry>,
     ) -> Result<(), DeskStoreError> {
         let site = site.clone();
-        self.search_file.run_on_writer(move |c| upsert_entries(c, &site, entries)).await
+        let kind = sqlite_step!(writes "search_put_entries");
+        self.search_file.run_on_writer(kind, move |c| upsert_entries(c, &site, entries)).await
     }
 
     /// Also empties the log, which contains earlier versions of the entry.
@@ -64,9 +69,11 @@ impl SearchIndexStore for SqliteDesk {
     ) -> Result<(), DeskStoreError> {
         let site = site.clone();
         let file = &self.search_file;
-        file.run_on_writer(move |c| delete_entry(c, &site, conversation)).await?;
+        let kind = sqlite_step!(writes "search_erase_entry");
+        file.run_on_writer(kind, move |c| delete_entry(c, &site, conversation)).await?;
         retry_wal_truncation(WAL_TRUNCATE_TIMEOUT, |reader_wait| {
-            file.run_on_writer(move |connection| truncate_wal(connection, reader_wait))
+            let kind = sqlite_step!(reads "search_truncate_wal");
+            file.run_on_writer(kind, move |connection| truncate_wal(connection, reader_wait))
         })
         .await
     }
@@ -76,12 +83,12 @@ impl SearchIndexStore for SqliteDesk {
         query: &IndexQuery,
         limit: u32,
     ) -> Result<Vec<IndexMatch>, DeskStoreError> {
+        let site = Some(&query.site);
         let query = query.clone();
-        let readers = &self.search_file.reader_threads;
-        let turn = self.search_file.search_turns.take_turn(Some(&query.site)).await?;
-        let matches = readers.run_task(move |connection| {
-            let _held_until_done = turn;
-            select_matches(connection, &query, limit)
+        let file = &self.search_file;
+        let matches = file.reader_threads.run_task_in_turn(&file.search_turns, site, move |c| {
+            sqlite_step!(reads "search_find_matches")
+                .measure_step(|| select_matches(c, &query, limit))
         });
         matches.await.map_err(task_error_to_desk_error)
     }
@@ -90,18 +97,29 @@ impl SearchIndexStore for SqliteDesk {
         let site = site.clone();
         let select =
             move |c: &mut Connection| c.prepare_cached(SELECT_SITE)?.exists([site.as_str()]);
-        self.search_file.reader_threads.run_task(select).await.map_err(task_error_to_desk_error)
+        let kind = sqlite_step!(reads "search_find_site");
+        self.search_file
+            .reader_threads
+            .run_step(kind, select)
+            .await
+            .map_err(task_error_to_desk_error)
     }
 
     async fn forget_indexed_site(&self, site: &SiteId) -> Result<(), DeskStoreError> {
         let site = site.clone();
-        self.search_file.run_on_writer(move |c| c.execute(DELETE_SITE, [site.as_str()])).await?;
+        let kind = sqlite_step!(writes "search_forget_site");
+        self.search_file
+            .run_on_writer(kind, move |c| c.execute(DELETE_SITE, [site.as_str()]))
+            .await?;
         Ok(())
     }
 
     async fn mark_site_as_indexed(&self, site: &SiteId) -> Result<(), DeskStoreError> {
         let site = site.clone();
-        self.search_file.run_on_writer(move |c| c.execute(INSERT_SITE, [site.as_str()])).await?;
+        let kind = sqlite_step!(writes "search_add_site");
+        self.search_file
+            .run_on_writer(kind, move |c| c.execute(INSERT_SITE, [site.as_str()]))
+            .await?;
         Ok(())
     }
 }

@@ -10,6 +10,7 @@ use frontdesk_store::sqlite::database_file::{
 };
 use frontdesk_store::sqlite::error::is_data_corruption;
 use frontdesk_store::sqlite::thread_pool::{DatabaseThreadPool, ThreadPriority};
+use frontdesk_store::statement_kind::StatementKind;
 use rusqlite::Connection;
 use std::path::Path;
 
@@ -89,11 +90,15 @@ impl SearchIndexFile {
         self.reader_threads.finish_tasks_and_stop();
     }
 
-    pub(super) async fn run_on_writer<T, F>(&self, work: F) -> Result<T, DeskStoreError>
+    pub(super) async fn run_on_writer<T, F>(
+        &self,
+        kind: StatementKind,
+        work: F,
+    ) -> Result<T, DeskStoreError>
     where
         T: Send + 'static,
         F: FnOnce(&mut Connection) -> rusqlite::Result<T> + Send + 'static,
     {
-        self.writer_thread.run_task(work).await.map_err(task_error_to_desk_error)
+        self.writer_thread.run_step(kind, work).await.map_err(task_error_to_desk_error)
     }
 }

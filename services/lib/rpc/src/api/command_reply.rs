@@ -1,10 +1,12 @@
 //! Waits for the reply to a command, without an allocation if the owner is in this process.
 
 use crate::ApiError;
+use crate::calls::finish_timer;
 use frontdesk_core::conversation::CommandOutcome;
+use frontdesk_telemetry::operations::OperationTimer;
 use futures::future::{BoxFuture, FutureExt as _};
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::task::coop::unconstrained;
@@ -15,6 +17,7 @@ use tokio::time::{Sleep, sleep};
 pub struct CommandReplyFuture {
     source: ReplySource,
     deadline: ReplyDeadline,
+    metrics_timer: Option<OperationTimer>,
 }
 
 /// The timer starts when the reply is first awaited, so a caller can still do without it.
@@ -34,7 +37,11 @@ impl CommandReplyFuture {
     pub fn from_channel(
         reply_receiver: oneshot::Receiver<Result<CommandOutcome, ApiError>>,
     ) -> Self {
-        Self { source: ReplySource::Channel(reply_receiver), deadline: ReplyDeadline::None }
+        Self {
+            source: ReplySource::Channel(reply_receiver),
+            deadline: ReplyDeadline::None,
+            metrics_timer: None,
+        }
     }
 
     /// Wraps any other future.
@@ -44,12 +51,17 @@ impl CommandReplyFuture {
         Self {
             source: ReplySource::BoxedFuture(reply_future.boxed()),
             deadline: ReplyDeadline::None,
+            metrics_timer: None,
         }
     }
 
     /// The command is already on its way, so it may still take effect after the deadline.
     pub(crate) fn with_deadline(self, limit: Duration) -> Self {
         Self { deadline: ReplyDeadline::After(limit), ..self }
+    }
+
+    pub(crate) fn measured_by(self, metrics_timer: Option<OperationTimer>) -> Self {
+        Self { metrics_timer, ..self }
     }
 
     /// For a caller that watches many replies with one timer of its own.
@@ -81,12 +93,16 @@ impl Future for CommandReplyFuture {
             }),
             ReplySource::BoxedFuture(other) => other.poll_unpin(cx),
         };
-        if reply.is_ready() {
-            return reply;
-        }
+        let reply = match reply {
+            Poll::Ready(reply) => reply,
+            Poll::Pending => {
+                ready!(self.deadline.poll_end(cx));
+                Err(ApiError::unavailable("sessions did not answer in time"))
+            }
+        };
 
-        let timeout = |()| Err(ApiError::unavailable("sessions did not answer in time"));
-        self.deadline.poll_end(cx).map(timeout)
+        finish_timer(self.metrics_timer.take(), &reply);
+        Poll::Ready(reply)
     }
 }
 

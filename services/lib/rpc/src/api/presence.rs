@@ -2,6 +2,7 @@
 //! linearizable. Each request becomes one command to the presence group.
 
 use crate::ApiError;
+use crate::call_meters;
 use crate::deadline::{WithDeadlines, with_deadline};
 use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId, NodeId, SiteId};
@@ -247,7 +248,7 @@ fn agent_key(site: &SiteId, agent: AgentId) -> AgentKey {
 }
 
 impl dyn Presence {
-    /// Gives each call a deadline.
+    /// Gives each call a deadline, and measures it.
     pub fn with_deadlines(self: Arc<Self>) -> Arc<Self> {
         Arc::new(WithDeadlines(self))
     }
@@ -256,7 +257,9 @@ impl dyn Presence {
 #[async_trait]
 impl Presence for WithDeadlines<dyn Presence> {
     async fn propose_action(&self, action: PresenceAction) -> Result<PresenceReply, ApiError> {
-        with_deadline(PRESENCE_DEADLINE, "propose_action", self.0.propose_action(action)).await
+        let call =
+            with_deadline(PRESENCE_DEADLINE, "propose_action", self.0.propose_action(action));
+        call_meters!("Presence.propose_action").measure_call(call).await
     }
 
     fn rejection_to_error(&self, rejection: PresenceRejection) -> ApiError {
@@ -268,15 +271,18 @@ impl Presence for WithDeadlines<dyn Presence> {
         site: &SiteId,
         agent: AgentId,
     ) -> Result<Option<AgentView>, ApiError> {
-        with_deadline(PRESENCE_DEADLINE, "find_agent", self.0.find_agent(site, agent)).await
+        let call = with_deadline(PRESENCE_DEADLINE, "find_agent", self.0.find_agent(site, agent));
+        call_meters!("Presence.find_agent").measure_call(call).await
     }
 
     async fn list_agents(&self, site: Option<&SiteId>) -> Result<Vec<Arc<AgentView>>, ApiError> {
-        with_deadline(PRESENCE_DEADLINE, "list_agents", self.0.list_agents(site)).await
+        let call = with_deadline(PRESENCE_DEADLINE, "list_agents", self.0.list_agents(site));
+        call_meters!("Presence.list_agents").measure_call(call).await
     }
 
     async fn list_recent_agents(&self, site: &SiteId) -> Result<Vec<Arc<AgentView>>, ApiError> {
-        with_deadline(PRESENCE_DEADLINE, "list_agents", self.0.list_recent_agents(site)).await
+        let call = with_deadline(PRESENCE_DEADLINE, "list_agents", self.0.list_recent_agents(site));
+        call_meters!("Presence.list_recent_agents").measure_call(call).await
     }
 
     fn subscribe_presence_changes(&self) -> broadcast::Receiver<PresenceChange> {

@@ -1,6 +1,7 @@
 //! Sends a call to another process.
 
 use super::answer_parts::AnswerAssembler;
+use super::metering::{begin_remote_attempt, finish_timer};
 use super::trace::{CallTraceLabels, send_traced_call};
 use super::{CallEncoding, RpcMethod};
 use crate::wire::{Wire, decoding_error};
@@ -35,9 +36,12 @@ pub(crate) async fn call_once(
         let parts = client.server_streaming(request, path, RawCodec::default()).await?;
         receive_answer(parts.into_inner()).await.map(Response::new)
     };
-    send_traced_call(name, request, deadline, send)
-        .await
-        .map_err(|status| error_from_rpc_status(&status))
+
+    let timer = begin_remote_attempt(method);
+    let answer = send_traced_call(name, request, deadline, send).await;
+    let answer = answer.map_err(|status| error_from_rpc_status(&status));
+    finish_timer(timer, &answer);
+    answer
 }
 
 /// Reads the stream to its end, because dropping it earlier would reset it.

@@ -17,7 +17,7 @@
 /// - the trait `Desk`, whose methods return `Result<_, ApiError>`; a method that a role does not
 ///   implement returns `Unimplemented`;
 /// - `impl Desk` for the client that implements `JsonCallSender<ToDesk>`;
-/// - `<dyn Desk>::with_deadlines`, so that no caller sets a deadline of its own;
+/// - `<dyn Desk>::with_deadlines`, so that no caller sets a deadline or a timer of its own;
 /// - `<dyn Desk>::into_service`, for the process that has the role.
 #[macro_export]
 macro_rules! role_calls {
@@ -91,7 +91,10 @@ macro_rules! role_calls {
                 ) -> Result<$Answer, $crate::ApiError> {
                     let deadline = $route.answer_deadline();
                     let call = self.0.$call($( $($borrowed)? $($owned)? ),*);
-                    $crate::with_deadline(deadline, stringify!($call), call).await
+                    let call = $crate::with_deadline(deadline, stringify!($call), call);
+                    $crate::call_meters!(concat!(stringify!($Role), ".", stringify!($call)))
+                        .measure_call(call)
+                        .await
                 }
             )*
         }
@@ -100,7 +103,7 @@ macro_rules! role_calls {
             pub const CALLS: &[&str] = &[$(stringify!($call)),*];
             pub const SERVICE: &str = $service;
 
-            /// Gives each call the deadline of its declaration.
+            /// Gives each call the deadline of its declaration, and measures it.
             pub fn with_deadlines(self: std::sync::Arc<Self>) -> std::sync::Arc<Self> {
                 std::sync::Arc::new(WithDeadlines(self))
             }

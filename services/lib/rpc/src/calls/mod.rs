@@ -1,4 +1,4 @@
-//! Carries RPCs between processes, alone or in batches, with their deadlines and traces.
+//! Carries RPCs between processes, alone or in batches, with their deadlines, traces and metrics.
 //!
 //! The four roles of the engine have Protobuf messages, see `services`. For the other roles,
 //! `role_calls!` declares gRPC methods whose requests and answers are JSON of plain Rust types.
@@ -7,6 +7,7 @@ mod answer_parts;
 mod client;
 mod codec;
 mod declare;
+mod metering;
 mod method;
 mod route;
 mod senders;
@@ -16,6 +17,8 @@ mod trace;
 
 pub(crate) use client::{call_once, receive_updates};
 pub use codec::{decode_json, encode_json};
+pub use metering::{CallMeters, outcome_of_answer, outcome_of_error};
+pub(crate) use metering::{begin_remote_attempt, finish_timer, mark_call_as_remote};
 pub use method::{CallEncoding, RpcMethod};
 pub use route::{CallRoute, CallTarget};
 pub(crate) use senders::send_protobuf_call;

@@ -13,7 +13,7 @@ use frontdesk_proto::convert::{error_from_failure, error_from_rpc_status, error_
 use frontdesk_proto::internal::{Failure, RoleAnswer, RoleAnswerBatch, RoleCall, RoleCallBatch};
 use frontdesk_proto::raw_codec::RawCodec;
 use frontdesk_runtime::tasks;
-use frontdesk_telemetry::traces;
+use frontdesk_telemetry::{WorkCause, traces};
 use futures::{Stream, StreamExt as _};
 use parking_lot::Mutex;
 use prost::Message;
@@ -60,6 +60,7 @@ impl SharedStreams {
         }
         Some(RoleCall {
             deadline_ms: deadline.as_millis() as u64,
+            is_periodic: WorkCause::current().is_periodic(),
             ..method.to_batched_call(request)?
         })
     }
@@ -173,14 +174,16 @@ pub(super) fn answer_shared_stream(
     batches: Streaming<Bytes>,
 ) -> impl Stream<Item = Result<Bytes, Status>> {
     let batches = batches.map(|batch| Some(RoleCallBatch::decode(batch.ok()?).ok()?.calls));
-    let answers =
-        answer_batches(batches, move |RoleCall { number, name, request, deadline_ms }| {
+    let answers = answer_batches(
+        batches,
+        move |RoleCall { number, name, request, deadline_ms, is_periodic }| {
             let answering = answer_call(name, request);
             async move {
-                let (answer, failure) = answer_in_time(deadline_ms, answering).await;
+                let (answer, failure) = answer_in_time(deadline_ms, is_periodic, answering).await;
                 RoleAnswer { number, answer: answer.unwrap_or_default(), failure }
             }
-        });
+        },
+    );
     answers.map(|answers| Ok(RoleAnswerBatch { answers }.encode_to_vec().into()))
 }
 
@@ -219,9 +222,11 @@ where
 /// Returns the answer or the failure, as the two fields of a batch.
 pub(crate) async fn answer_in_time<T>(
     deadline_ms: u64,
+    is_periodic: bool,
     answering: impl Future<Output = Result<T, ApiError>>,
 ) -> (Option<T>, Option<Failure>) {
     let deadline = Duration::from_millis(deadline_ms);
+    let answering = WorkCause::periodic_if(is_periodic).apply_to(answering);
     match crate::with_deadline(deadline, "the other process", answering).await {
         Ok(answer) => (Some(answer), None),
         Err(error) => (None, Some(error_to_failure(&error))),

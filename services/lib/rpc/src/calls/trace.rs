@@ -1,17 +1,19 @@
 //! Deadlines and traces of unary calls between processes.
 //!
 //! The `traceparent` of a recorded trace travels as metadata. It is trusted only here, on internal
-//! ports.
+//! ports. The mark of periodic work travels in the same way.
 
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_proto::convert::error_from_rpc_status;
+use frontdesk_telemetry::WorkCause;
 use frontdesk_telemetry::traces::{self, Span};
 use std::time::Duration;
-use tonic::metadata::MetadataMap;
+use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Request, Response, Status};
 
 /// The metadata key defined by W3C Trace Context.
 const TRACEPARENT: &str = "traceparent";
+const PERIODIC_MARK: &str = "frontdesk-periodic";
 
 /// The names under which a call appears in traces.
 #[derive(Debug, Clone, Copy)]
@@ -44,6 +46,10 @@ where
 {
     let mut request = Request::new(message);
     request.set_timeout(deadline);
+    if WorkCause::current().is_periodic() {
+        request.metadata_mut().insert(PERIODIC_MARK, MetadataValue::from_static("true"));
+    }
+
     let mut span = traces::begin_child_span(labels.span_name, traces::TraceSpanKind::Client);
     if let Some(span) = &mut span {
         labels.set_span_attributes(span);
@@ -63,6 +69,7 @@ pub async fn answer_traced_call<R>(
     labels: CallTraceLabels<'_>,
     handler: impl Future<Output = Result<R, Status>>,
 ) -> Result<Response<R>, Status> {
+    let handler = WorkCause::periodic_if(metadata.contains_key(PERIODIC_MARK)).apply_to(handler);
     let answer = match read_sampled_trace_context(metadata) {
         None => handler.await,
         Some(parent) => {
@@ -129,6 +136,21 @@ mod tests {
         assert_eq!(call.await.unwrap_err().code(), tonic::Code::DeadlineExceeded);
         let answered = answer_traced_call(&MetadataMap::new(), SITE_CALL, async { Ok(5) }).await;
         assert_eq!(answered.unwrap().into_inner(), 5);
+    }
+
+    #[tokio::test]
+    async fn periodic_call_is_periodic_in_the_other_process() {
+        let remote_handler = |request: Request<()>| {
+            WorkCause::Demand.apply_to(async move {
+                let work = async { Ok(WorkCause::current()) };
+                answer_traced_call(request.metadata(), SITE_CALL, work).await
+            })
+        };
+
+        for cause in [WorkCause::Demand, WorkCause::Periodic] {
+            let call = send_traced_call(SITE_CALL, (), Duration::from_secs(3), remote_handler);
+            assert_eq!(cause.apply_to(call).await.unwrap(), cause);
+        }
     }
 
     #[tokio::test]

@@ -1,7 +1,7 @@
 //! Keeps one gRPC channel for each address. A channel reconnects by itself; keep-alive pings detect
 //! a dead peer.
 
-use crate::calls::{RpcMethod, SharedStreams, call_once};
+use crate::calls::{RpcMethod, SharedStreams, begin_remote_attempt, call_once, finish_timer};
 use crate::tls::TlsIdentity;
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
@@ -75,12 +75,14 @@ impl ChannelPool {
             return Box::pin(call_once(self.channel_to(address)?, method, request, deadline)).await;
         };
 
+        let timer = begin_remote_attempt(method);
         let answer = self
             .with_channel(address, |channel, streams| streams.queue_call(channel, method, call))?;
         let closed = |_| ApiError::unavailable("the other process closed the connection");
         let answer = async { answer.await.map_err(closed)? };
-        let answer = crate::with_deadline(deadline, "the other process", answer).await?;
-        method.unwrap_batched_answer(answer)
+        let answer = crate::with_deadline(deadline, "the other process", answer).await;
+        finish_timer(timer, &answer);
+        method.unwrap_batched_answer(answer?)
     }
 
     fn with_channel<T>(

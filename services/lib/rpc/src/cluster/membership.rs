@@ -12,6 +12,7 @@ use frontdesk_core::presence::{
 };
 use frontdesk_proto::ApiError;
 use frontdesk_runtime::tasks::is_any_task_stuck;
+use frontdesk_telemetry::WorkCause;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -59,7 +60,7 @@ pub(super) async fn maintain_membership(
             continue;
         }
 
-        match voters.report_heartbeat(&own_node.node_id).await {
+        match WorkCause::Periodic.apply_to(voters.report_heartbeat(&own_node.node_id)).await {
             Ok(true) => drop(joined.send_replace(true)),
             Ok(false) => {
                 joined.send_replace(false);

@@ -9,6 +9,7 @@ use super::voters::{VoterPool, VoterTarget};
 use super::{ChannelPool, ClusterClient, VoterClient};
 use crate::api::voter::Voter as _;
 use frontdesk_runtime::supervision::spawn_vital_thread;
+use frontdesk_telemetry::WorkCause;
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -29,7 +30,7 @@ impl ClusterClient {
         let thread = spawn_vital_thread("heartbeats", move || {
             // The regular task logs it if the voters are away.
             let send = async || drop(voters.report_heartbeat(&node).await);
-            runtime.block_on(send_while_late(last_turn, send));
+            runtime.block_on(WorkCause::Periodic.apply_to(send_while_late(last_turn, send)));
         });
         thread.map(drop)
     }

@@ -3,6 +3,7 @@
 
 use super::queued_call::QueuedCall;
 use crate::ApiError;
+use crate::calls::mark_call_as_remote;
 use crate::metrics::{CommandRejection, count_rejected_command};
 use frontdesk_core::cluster::shard::{SHARD_COUNT, ShardId};
 use frontdesk_core::ids::Epoch;
@@ -91,6 +92,7 @@ impl ShardQueues {
 
     /// Sends a call, or queues it behind those that wait.
     pub(super) fn send_or_queue_call(&self, shard: ShardId, pending: QueuedCall) {
+        mark_call_as_remote();
         let mut queue = self.lock_queue(shard);
         let pending = match &queue.route {
             Some(route) if queue.waiting_calls.is_empty() => {

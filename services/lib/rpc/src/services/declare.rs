@@ -34,7 +34,7 @@ macro_rules! grpc_service {
         impl dyn $Role {
             pub const CALLS: &[&str] = &[$(stringify!($call)),*];
 
-            /// Gives each call the deadline of its declaration.
+            /// Gives each call the deadline of its declaration, and measures it.
             pub fn with_deadlines(self: std::sync::Arc<Self>) -> std::sync::Arc<Self> {
                 std::sync::Arc::new($crate::deadline::WithDeadlines(self))
             }
@@ -48,7 +48,10 @@ macro_rules! grpc_service {
             ) -> Result<$Answer, frontdesk_proto::ApiError> {
                 let deadline = $route.answer_deadline();
                 let call = self.0.$call($( $($borrowed)? $($owned)? ),*);
-                $crate::with_deadline(deadline, stringify!($call), call).await
+                let call = $crate::with_deadline(deadline, stringify!($call), call);
+                $crate::call_meters!(concat!(stringify!($Role), ".", stringify!($call)))
+                    .measure_call(call)
+                    .await
             }
         )*}
 
@@ -103,7 +106,8 @@ macro_rules! grpc_service {
                         async move {
                             let answer = call.request.unwrap_or_default().answer_with(&server);
                             let answer = answer.map_err(|status| error_from_rpc_status(&status));
-                            let (response, failure) = answer_in_time(call.deadline_ms, answer).await;
+                            let (response, failure) =
+                                answer_in_time(call.deadline_ms, call.is_periodic, answer).await;
                             internal::$answers::Answer { number: call.number, response, failure }
                         }
                     });

@@ -8,7 +8,8 @@ use crate::api::sessions::{
     GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions, StatisticsRecordPage,
     TimerPage,
 };
-use crate::calls::{CallRoute, CallTarget};
+use crate::call_meters;
+use crate::calls::{CallRoute, CallTarget, finish_timer};
 use crate::commands::{RemoteSessions, accept_link};
 use crate::deadline::{WithDeadlines, with_deadline};
 use crate::wire::{wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper};
@@ -24,10 +25,10 @@ use frontdesk_core::presence::NodeRole;
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_proto::internal::sessions_service_server::SessionsService;
 use frontdesk_proto::{ApiError, internal};
+use futures::FutureExt as _;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::broadcast;
-use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
@@ -192,10 +193,15 @@ wire_enum!(ErasedDataRemnants { None, UntilVacuum });
 wire_wrapper!(Option<FollowedEventPage> = OptionalFollowedEventPage.page);
 wire_wrapper!(Vec<ConversationId> = ConversationIdList.ids);
 
+fn watch_command(submit: impl FnOnce() -> CommandReplyFuture) -> CommandReplyFuture {
+    let (reply, timer) = call_meters!("Sessions.submit_command").measure_sending(submit);
+    reply.with_deadline(COMMAND_DEADLINE).measured_by(timer)
+}
+
 #[async_trait::async_trait]
 impl ConversationOwner for WithDeadlines<dyn Sessions> {
     fn submit_command(&self, envelope: CommandEnvelope) -> CommandReplyFuture {
-        self.0.submit_command(envelope).with_deadline(COMMAND_DEADLINE)
+        watch_command(|| self.0.submit_command(envelope))
     }
 
     fn submit_traced_command(
@@ -203,31 +209,39 @@ impl ConversationOwner for WithDeadlines<dyn Sessions> {
         envelope: CommandEnvelope,
         trace: TraceContext,
     ) -> CommandReplyFuture {
-        self.0.submit_traced_command(envelope, trace).with_deadline(COMMAND_DEADLINE)
+        watch_command(|| self.0.submit_traced_command(envelope, trace))
     }
 
     async fn attach_gateway(
         &self,
         request: GatewayAttachRequest,
     ) -> Result<GatewayAttachReply, ApiError> {
-        with_deadline(ATTACH_DEADLINE, "attach_gateway", self.0.attach_gateway(request)).await
+        let call = with_deadline(ATTACH_DEADLINE, "attach_gateway", self.0.attach_gateway(request));
+        call_meters!("Sessions.attach_gateway").measure_call(call).await
     }
 
     async fn detach_gateway(&self, gateway: &NodeId, conversation: ConversationId) {
-        let _ = timeout(ATTACH_DEADLINE, self.0.detach_gateway(gateway, conversation)).await;
+        let call = self.0.detach_gateway(gateway, conversation).map(Ok);
+        let call = with_deadline(ATTACH_DEADLINE, "detach_gateway", call);
+        let _ = call_meters!("Sessions.detach_gateway").measure_call(call).await;
     }
 
     async fn notify_visitor_left(&self, gateway: &NodeId, conversation: ConversationId) {
-        let _ = timeout(ATTACH_DEADLINE, self.0.notify_visitor_left(gateway, conversation)).await;
+        let call = self.0.notify_visitor_left(gateway, conversation).map(Ok);
+        let call = with_deadline(ATTACH_DEADLINE, "notify_visitor_left", call);
+        let _ = call_meters!("Sessions.notify_visitor_left").measure_call(call).await;
     }
 
     async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError> {
         let deadline = CallRoute::to_conversation_owner(query.conversation).answer_deadline();
-        with_deadline(deadline, "read_event_page", self.0.read_event_page(query)).await
+        let call = with_deadline(deadline, "read_event_page", self.0.read_event_page(query));
+        call_meters!("Sessions.read_event_page").measure_call(call).await
     }
 
     fn send_hint_to_gateways(&self, conversation: ConversationId, staff_only: bool, frame: Bytes) {
-        self.0.send_hint_to_gateways(conversation, staff_only, frame);
+        let send = || self.0.send_hint_to_gateways(conversation, staff_only, frame);
+        let ((), timer) = call_meters!("Sessions.send_hint_to_gateways").measure_sending(send);
+        finish_timer(timer, &Ok(()));
     }
 
     fn owned_shard_epoch(&self, shard: ShardId) -> Option<Epoch> {

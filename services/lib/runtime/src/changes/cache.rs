@@ -3,6 +3,7 @@
 use super::{ChangeFeed, ChangeTopic, FeedRevision};
 use crate::ExpiringCache;
 use frontdesk_core::ids::SiteId;
+use frontdesk_telemetry::WorkCause;
 use std::hash::Hash;
 use std::time::Duration;
 
@@ -46,14 +47,19 @@ impl<K: Eq + Hash, V: Clone> ChangeCache<K, V> {
         site_of: impl FnOnce(&V) -> Option<SiteId>,
         load: impl Future<Output = Result<V, E>>,
     ) -> Result<V, E> {
-        if let Some(loaded) = self.entries.get(&key)
-            && self.feed.last_change(loaded.site.as_ref(), self.topics) <= loaded.revision
-        {
+        let is_unchanged = |loaded: &LoadedValue<V>| {
+            self.feed.last_change(loaded.site.as_ref(), self.topics) <= loaded.revision
+        };
+        if let Some(loaded) = self.entries.get(&key).filter(is_unchanged) {
             return Ok(loaded.value);
         }
 
+        let is_only_old = self
+            .entries
+            .get_younger_than(&key, Duration::MAX)
+            .is_some_and(|old| is_unchanged(&old));
         let revision = self.feed.last_change(None, self.topics);
-        let value = load.await?;
+        let value = WorkCause::periodic_if(is_only_old).apply_to(load).await?;
         let site = site_of(&value);
         self.entries.put(key, LoadedValue { value: value.clone(), site, revision });
         Ok(value)

@@ -1,6 +1,7 @@
 //! Work that repeats at an interval.
 
 use super::policy::Restartable;
+use frontdesk_telemetry::WorkCause;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use std::time::Duration;
@@ -50,7 +51,7 @@ impl Restartable for RepeatedJob {
         let repeating = async move {
             sleep(job.first_delay).await;
             loop {
-                (job.run)().await;
+                WorkCause::Periodic.apply_to((job.run)()).await;
                 sleep(job.interval).await;
             }
         };

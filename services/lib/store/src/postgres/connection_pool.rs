@@ -1,5 +1,6 @@
 //! Connections that are restored automatically. Several callers share a connection, because the
-//! protocol allows pipelining. This module does not know the purpose of a statement.
+//! protocol allows pipelining. This module does not know the purpose of a statement. It measures
+//! the prepared ones, which are all except those of migrations and of checks at the start.
 
 use super::connection_target::ConnectionTarget;
 use super::error::{HostFailure, PostgresOpenError, StatementError};
@@ -7,15 +8,18 @@ use super::known_primary::PRIMARY_SEARCH_INTERVAL;
 use super::primary_search::{PrimarySession, connect_to_primary, find_first_value};
 use super::settings::PostgresSettings;
 use super::tls::PostgresTls;
+use crate::pool_meter::PoolMeter;
+use crate::statement_kind::{StatementEffect, StatementKind, count_commit};
 use bytes::Bytes;
 use frontdesk_runtime::{Backoff, RetryPauses, tasks};
+use frontdesk_telemetry::operations::OperationOutcome;
 use futures::{FutureExt as _, TryStreamExt as _};
 use std::collections::HashMap;
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::{Mutex, Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::ToSql;
@@ -49,6 +53,7 @@ struct PostgresPoolState {
     slots: Vec<Mutex<ConnectionSlot>>,
     next_slot: AtomicUsize,
     pipeline_places: Semaphore,
+    meter: PoolMeter,
 }
 
 /// Holds one connection, or the time of the next attempt to connect.
@@ -67,13 +72,16 @@ pub struct PostgresConnection {
     target: ConnectionTarget,
     /// Closes all connections of this process to the same server.
     demoted: CancellationToken,
-    prepared_statements: parking_lot::Mutex<HashMap<&'static str, Statement>>,
+    prepared_statements: parking_lot::Mutex<HashMap<&'static str, (Statement, StatementKind)>>,
+    /// Only for counting commits.
+    is_in_transaction: AtomicBool,
     answer_timeout: Duration,
 }
 
 impl PostgresPool {
-    /// Does not connect yet.
+    /// Does not connect yet. `name` labels its metrics.
     pub fn new(
+        name: &'static str,
         settings: &PostgresSettings,
         connection_count: u8,
     ) -> Result<Self, PostgresOpenError> {
@@ -89,8 +97,14 @@ impl PostgresPool {
             slots,
             next_slot: AtomicUsize::new(0),
             pipeline_places: Semaphore::new(slot_count * PIPELINED_STATEMENTS_PER_CONNECTION),
+            meter: PoolMeter::new(name, slot_count),
         };
         Ok(Self { state: Arc::new(state) })
+    }
+
+    /// For a caller that chooses its own connection.
+    pub fn meter(&self) -> &PoolMeter {
+        &self.state.meter
     }
 
     pub(super) fn pool_size(&self) -> usize {
@@ -163,12 +177,20 @@ impl PostgresPool {
         sql: &'static str,
         params: QueryParams<'_>,
     ) -> Result<Vec<Row>, StatementError> {
+        let ((_place, connection), _in_use) =
+            self.meter().measure_wait(self.take_pipeline_place()).await?;
+        connection.query_rows(sql, params).await
+    }
+
+    async fn take_pipeline_place(
+        &self,
+    ) -> Result<(SemaphorePermit<'_>, Arc<PostgresConnection>), StatementError> {
         // After a longer wait, the caller would leave before the answer.
         let max_wait = self.state.settings.answer_timeout() / 2;
-        let Ok(Ok(_place)) = timeout(max_wait, self.state.pipeline_places.acquire()).await else {
+        let Ok(Ok(place)) = timeout(max_wait, self.state.pipeline_places.acquire()).await else {
             return Err(StatementError::NotApplied("too many statements are waiting".into()));
         };
-        self.get_or_open_any_connection().await?.query_rows(sql, params).await
+        Ok((place, self.get_or_open_any_connection().await?))
     }
 
     /// Runs a statement on any connection. Returns at most one row.
@@ -213,6 +235,7 @@ impl PostgresConnection {
             target: target.clone(),
             demoted,
             prepared_statements: parking_lot::Mutex::default(),
+            is_in_transaction: AtomicBool::new(false),
             answer_timeout: settings.answer_timeout(),
         })
     }
@@ -286,11 +309,45 @@ impl PostgresConnection {
         sql: &'static str,
         params: QueryParams<'_>,
     ) -> Result<(Vec<Row>, u64), StatementError> {
-        // Nothing has happened in the database before the statement itself is sent.
-        let prepared = self.await_answer(self.answer_timeout, self.prepare_statement(sql)).await;
-        let statement = prepared.map_err(|error| StatementError::NotApplied(error.to_string()))?;
+        let (statement, kind) = self.prepare_statement(sql).await?;
+
+        let timer = kind.start_timer();
+        let answer = self.run_prepared_statement(&statement, params).await;
+        timer.finish(match &answer {
+            Ok(_) => OperationOutcome::Ok,
+            Err(StatementError::AlreadyExists(_) | StatementError::MissingReference(_)) => {
+                OperationOutcome::Rejected
+            }
+            Err(_) => OperationOutcome::Failed,
+        });
+
+        if answer.is_ok() {
+            self.follow_transaction(kind.effect);
+        }
+        answer
+    }
+
+    fn follow_transaction(&self, effect: StatementEffect) {
+        let is_in_transaction = &self.is_in_transaction;
+        match effect {
+            StatementEffect::Writes if !is_in_transaction.load(Ordering::Relaxed) => count_commit(),
+            StatementEffect::Reads | StatementEffect::Writes => {}
+            StatementEffect::Begins => is_in_transaction.store(true, Ordering::Relaxed),
+            StatementEffect::RollsBack => is_in_transaction.store(false, Ordering::Relaxed),
+            StatementEffect::Commits => {
+                is_in_transaction.store(false, Ordering::Relaxed);
+                count_commit();
+            }
+        }
+    }
+
+    async fn run_prepared_statement(
+        &self,
+        statement: &Statement,
+        params: QueryParams<'_>,
+    ) -> Result<(Vec<Row>, u64), StatementError> {
         let query = async {
-            let mut stream = pin!(self.client.query_raw(&statement, params.to_vec()).await?);
+            let mut stream = pin!(self.client.query_raw(statement, params.to_vec()).await?);
             let rows: Vec<Row> = stream.as_mut().try_collect().await?;
             Ok::<_, tokio_postgres::Error>((rows, stream.rows_affected().unwrap_or(0)))
         };
@@ -325,14 +382,22 @@ impl PostgresConnection {
     async fn prepare_statement(
         &self,
         sql: &'static str,
-    ) -> Result<Statement, tokio_postgres::Error> {
-        let cached = self.prepared_statements.lock().get(sql).cloned();
-        if let Some(statement) = cached {
-            return Ok(statement);
-        }
-        let statement = self.client.prepare(sql).await?;
-        self.prepared_statements.lock().insert(sql, statement.clone());
-        Ok(statement)
+    ) -> Result<(Statement, StatementKind), StatementError> {
+        let find_or_prepare = async {
+            let cached = self.prepared_statements.lock().get(sql).cloned();
+            if let Some(prepared) = cached {
+                return Ok(prepared);
+            }
+            let prepared = (self.client.prepare(sql).await?, StatementKind::of_text(sql));
+            self.prepared_statements.lock().insert(sql, prepared.clone());
+            Ok(prepared)
+        };
+
+        self.await_answer(self.answer_timeout, find_or_prepare).await.map_err(|error| {
+            StatementKind::of_text(sql).start_timer().finish(OperationOutcome::Failed);
+            // Nothing has happened in the database before the statement itself is sent.
+            StatementError::NotApplied(error.to_string())
+        })
     }
 }
 
@@ -343,7 +408,7 @@ mod tests {
 
     #[tokio::test]
     async fn statement_whose_caller_leaves_a_full_pipeline_never_runs() {
-        let pool = PostgresPool::new(&create_empty_database().await, 1).unwrap();
+        let pool = PostgresPool::new("test", &create_empty_database().await, 1).unwrap();
         pool.query_rows("CREATE SEQUENCE runs", &[]).await.unwrap();
         let count_run = || pool.query_rows("SELECT nextval('runs')", &[]);
         count_run().await.unwrap();

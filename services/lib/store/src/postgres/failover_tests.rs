@@ -28,7 +28,7 @@ async fn silent_hosts_do_not_hide_the_primary() {
     let url = create_empty_database().await.url;
     let settings = settings_of(url.replace('@', &format!("@{silent},{silent},")));
 
-    let pool = PostgresPool::new(&settings, 1).unwrap();
+    let pool = PostgresPool::new("test", &settings, 1).unwrap();
 
     assert_eq!(read_host(&pool).await.unwrap(), host_of(&url));
     assert_eq!(settings.connection_target().unwrap().primary.last_location().host_index, 2);
@@ -40,7 +40,7 @@ async fn reader_closes_all_connections_to_a_primary_that_turns_read_only() {
     let [old, new] = servers.each_ref().map(|server| server.database_url("postgres"));
     execute_sql(&settings_of(old.clone()), "CREATE ROLE desk LOGIN").await.unwrap();
     let settings = settings_of(new.replace("postgres@", &format!("desk@{},", host_of(&old))));
-    let [reader, idle] = [1, 1].map(|size| PostgresPool::new(&settings, size).unwrap());
+    let [reader, idle] = [1, 1].map(|size| PostgresPool::new("test", &settings, size).unwrap());
     for pool in [&reader, &idle] {
         assert_eq!(read_host(pool).await.unwrap(), host_of(&old));
     }
@@ -63,7 +63,7 @@ async fn unanswered_statement_ends_when_another_server_takes_over() {
     let [old, new] = servers.each_ref().map(|server| server.database_url("postgres"));
     execute_sql(&settings_of(old.clone()), "CREATE ROLE desk LOGIN").await.unwrap();
     let url = new.replace("postgres@", &format!("desk@{},", host_of(&old)));
-    let pool = PostgresPool::new(&settings_of(url), 1).unwrap();
+    let pool = PostgresPool::new("test", &settings_of(url), 1).unwrap();
     assert_eq!(read_host(&pool).await.unwrap(), host_of(&old));
 
     execute_sql(&settings_of(old), "ALTER ROLE desk NOLOGIN").await.unwrap();

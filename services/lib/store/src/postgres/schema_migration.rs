@@ -6,11 +6,12 @@ use super::error::{PostgresOpenError, StatementError, to_unreachable_error};
 use super::move_mark::reject_unfinished_move;
 use super::pooler_check::connect_with_own_session;
 use super::settings::PostgresSettings;
-use crate::dialect::{Dialect, split_sql_words};
+use crate::dialect::Dialect;
 use crate::migrations::{
     AppliedMigration, PendingMigration, SELECT_APPLIED_MIGRATIONS, Schema, plan_migrations,
     require_active_format,
 };
+use crate::sql_words::split_sql_words;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tokio_postgres::error::SqlState;

@@ -171,7 +171,8 @@ fn invalid_settings_fail_without_showing_password() {
         ..Default::default()
     };
     let error_for = |settings: &PostgresSettings| {
-        let error = PostgresPool::new(settings, 1).err().map(|e: PostgresOpenError| e.to_string());
+        let error =
+            PostgresPool::new("test", settings, 1).err().map(|e: PostgresOpenError| e.to_string());
         let error = error.expect("an error");
         assert!(!error.contains("hunter2"), "{error}");
         error
@@ -191,7 +192,8 @@ fn invalid_settings_fail_without_showing_password() {
     };
     assert!(error_for(&key_without_certificate).contains("must be set together"));
     assert!(
-        PostgresPool::new(&settings_with_query("?sslmode=disable&connect_timeout=3"), 1).is_ok()
+        PostgresPool::new("test", &settings_with_query("?sslmode=disable&connect_timeout=3"), 1)
+            .is_ok()
     );
 }
 

@@ -1,8 +1,14 @@
 //! Runs blocking work on a few threads, each with a connection of its own. The queue is bounded. If
 //! it is full, more work is rejected at once.
 
+use crate::pool_meter::PoolMeter;
+use crate::statement_kind::StatementKind;
+use frontdesk_core::ids::SiteId;
 use frontdesk_runtime::simulation::{simulated_surroundings, wait_for_simulated_work};
 use frontdesk_runtime::supervision::spawn_vital_thread;
+use frontdesk_runtime::{FairTurns, TooManyWaiting};
+use frontdesk_telemetry::WorkCause;
+use frontdesk_telemetry::operations::{OperationOutcome, OperationTimer};
 use parking_lot::Mutex;
 use rusqlite::Connection;
 use std::future::Future;
@@ -19,6 +25,8 @@ pub enum DatabaseTaskError {
     /// The queue is full. Nothing was done.
     #[error("too many requests wait for the database")]
     QueueFull,
+    #[error(transparent)]
+    NoTurn(#[from] TooManyWaiting),
     /// The threads have been stopped.
     #[error("the database is closed")]
     Stopped,
@@ -48,6 +56,7 @@ pub struct DatabaseThreadPool {
     /// `None` once stopped.
     worker: Mutex<Option<DatabaseWorker>>,
     threads: Mutex<Vec<JoinHandle<()>>>,
+    meter: Arc<PoolMeter>,
 }
 
 impl DatabaseThreadPool {
@@ -58,9 +67,10 @@ impl DatabaseThreadPool {
         connections: Vec<Connection>,
         max_queued_tasks: usize,
     ) -> std::io::Result<Self> {
+        let meter = Arc::new(PoolMeter::new(name, connections.len()));
         if simulated_surroundings().is_some() {
             let worker = connections.into_iter().next().map(Box::new).map(DatabaseWorker::Caller);
-            return Ok(Self { worker: Mutex::new(worker), threads: Mutex::default() });
+            return Ok(Self { worker: Mutex::new(worker), threads: Mutex::default(), meter });
         }
 
         let (task_sender, receiver) = sync_channel(max_queued_tasks);
@@ -80,7 +90,7 @@ impl DatabaseThreadPool {
             })
             .collect::<std::io::Result<Vec<_>>>()?;
         let worker = Mutex::new(Some(DatabaseWorker::Threads(task_sender)));
-        Ok(Self { worker, threads: Mutex::new(threads) })
+        Ok(Self { worker, threads: Mutex::new(threads), meter })
     }
 
     /// Queues work before this returns. The future resolves when the work is done.
@@ -92,11 +102,65 @@ impl DatabaseThreadPool {
         T: Send + 'static,
         F: FnOnce(&mut Connection) -> rusqlite::Result<T> + Send + 'static,
     {
-        let (reply, answer) = oneshot::channel();
-        let task: DatabaseTask = Box::new(move |connection| {
-            // The caller may have stopped waiting.
-            let _ = reply.send(work(connection));
+        self.queue_task(self.meter.start_wait_timer(), work)
+    }
+
+    /// Like `run_task`, for work that is measured as one statement.
+    pub fn run_step<T, F>(
+        &self,
+        kind: StatementKind,
+        work: F,
+    ) -> impl Future<Output = Result<T, DatabaseTaskError>> + Send + use<T, F>
+    where
+        T: Send + 'static,
+        F: FnOnce(&mut Connection) -> rusqlite::Result<T> + Send + 'static,
+    {
+        self.run_task(move |connection| kind.measure_step(|| work(connection)))
+    }
+
+    /// Waits for the site's turn first, and keeps it until the work is done.
+    pub async fn run_task_in_turn<T, F>(
+        &self,
+        turns: &FairTurns,
+        site: Option<&SiteId>,
+        work: F,
+    ) -> Result<T, DatabaseTaskError>
+    where
+        T: Send + 'static,
+        F: FnOnce(&mut Connection) -> rusqlite::Result<T> + Send + 'static,
+    {
+        let mut wait = self.meter.start_wait_timer();
+        let turn = turns.take_turn(site).await;
+        let turn = turn.inspect_err(|_| wait.set_outcome(OperationOutcome::Failed))?;
+
+        let task = self.queue_task(wait, move |connection| {
+            let _held_until_done = turn;
+            work(connection)
         });
+        task.await
+    }
+
+    fn queue_task<T, F>(
+        &self,
+        mut wait: OperationTimer,
+        work: F,
+    ) -> impl Future<Output = Result<T, DatabaseTaskError>> + Send + use<T, F>
+    where
+        T: Send + 'static,
+        F: FnOnce(&mut Connection) -> rusqlite::Result<T> + Send + 'static,
+    {
+        let (reply, answer) = oneshot::channel();
+        let meter = self.meter.clone();
+        let cause = WorkCause::current();
+        // A task that the queue rejects is dropped with this outcome.
+        wait.set_outcome(OperationOutcome::Failed);
+        let task: DatabaseTask = Box::new(move |connection| {
+            wait.finish(OperationOutcome::Ok);
+            let _in_use = meter.mark_in_use();
+            // The caller may have stopped waiting.
+            let _ = reply.send(cause.apply_to_blocking(|| work(connection)));
+        });
+
         let queued = match &mut *self.worker.lock() {
             None => Err(DatabaseTaskError::Stopped),
             Some(DatabaseWorker::Caller(connection)) => {

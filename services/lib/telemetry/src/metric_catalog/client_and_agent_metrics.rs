@@ -6,9 +6,6 @@ declare_metrics! {
     /// Batches of requests received from clients, by transport.
     GATEWAY_RECEIVED_BATCHES: Counter =
         "frontdesk_gateway_received_batches_total", labels [TRANSPORT];
-    /// Requests received from clients, by transport.
-    GATEWAY_RECEIVED_FRAMES: Counter =
-        "frontdesk_gateway_received_frames_total", labels [TRANSPORT];
     /// Bytes received from clients, by transport.
     GATEWAY_RECEIVED_BYTES: Counter = "frontdesk_gateway_received_bytes_total", labels [TRANSPORT];
     /// Bytes sent to clients, by transport. Added when a connection ends.

@@ -1,9 +1,7 @@
 //! Metrics of the infrastructure: journal, files, bus, certificates and the process itself.
 
 declare_metrics! {
-    /// Transactions committed to the journal, which stores all conversations.
-    JOURNAL_GROUPS: Counter = "frontdesk_journal_groups_total";
-    /// Records committed to the journal.
+    /// Records committed to the journal, which stores all conversations.
     JOURNAL_RECORDS: Counter = "frontdesk_journal_records_total";
     /// Records per journal transaction.
     JOURNAL_GROUP_RECORDS: Histogram = "frontdesk_journal_group_records";

@@ -1,5 +1,6 @@
 //! The metric labels. Each has a closed set of values. An unbounded value (a site, a queue, a
-//! person, an address) is never a label.
+//! person, an address) is never a label. A label that lists no values takes them from declarations
+//! elsewhere in the code, such as the methods of the schema.
 
 use super::MetricLabel;
 use strum::VariantNames as _;
@@ -60,5 +61,13 @@ declare_labels! {
     MODEL_JOB: "model" = &["chat", "embeddings", "speech"];
     MODEL_OUTCOME: "outcome" = &["ok", "rejected", "timed_out", "unreachable", "unusable"];
     RELOAD_OUTCOME: "outcome" = &["done", "failed"];
+    API_METHOD: "method" = &[];
+    API_PROTOCOL: "protocol" = &["grpc", "http", "live"];
+    ROLE_CALL: "call" = &[];
+    CROSSED_NETWORK: "network" = &["yes", "no"];
+    SQL_STATEMENT: "statement" = &[];
+    SQL_POOL: "pool" = &[];
+    WORK_CAUSE: "cause" = crate::work_cause::WorkCause::VARIANTS;
+    OPERATION_OUTCOME: "outcome" = crate::operation_outcome::OperationOutcome::VARIANTS;
     MESSAGE_STEP: "step" = crate::message_step::MessageStep::VARIANTS;
 }

@@ -48,9 +48,6 @@ declare_metrics! {
     /// Commands to the presence group, by command and result.
     PRESENCE_COMMANDS: Counter =
         "frontdesk_presence_commands_total", labels [PRESENCE_COMMAND, PRESENCE_COMMAND_OUTCOME];
-    /// Time until the presence group answers a command, including failures.
-    PRESENCE_COMMAND_SECONDS: Histogram =
-        "frontdesk_presence_command_seconds", labels [PRESENCE_COMMAND];
     /// 1 if this voter is the Raft leader, otherwise 0.
     RAFT_IS_LEADER: Gauge = "frontdesk_raft_is_leader";
     /// 1 if this voter knows a Raft leader, otherwise 0. Without a leader, waiting visitors get no

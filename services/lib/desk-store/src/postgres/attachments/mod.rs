@@ -49,8 +49,8 @@ impl PostgresAttachments {
     pub async fn open(settings: &PostgresSettings) -> Result<Self, PostgresOpenError> {
         migrate_schemas(settings, &[]).await?;
         Ok(Self {
-            download_pool: PostgresPool::new(settings, DOWNLOAD_CONNECTIONS)?,
-            upload_pool: PostgresPool::new(settings, UPLOAD_CONNECTIONS)?,
+            download_pool: PostgresPool::new("file-download", settings, DOWNLOAD_CONNECTIONS)?,
+            upload_pool: PostgresPool::new("file-upload", settings, UPLOAD_CONNECTIONS)?,
         })
     }
 }

@@ -28,7 +28,13 @@ crate::attachments_conformance!({
 /// Bytes of all pieces in the database.
 async fn sum_stored_bytes(settings: &PostgresSettings) -> i64 {
     let sql = "SELECT coalesce(sum(octet_length(bytes)), 0)::bigint FROM attachment_bytes";
-    PostgresPool::new(settings, 1).unwrap().query_row(sql, &[]).await.unwrap().unwrap().get(0)
+    PostgresPool::new("test", settings, 1)
+        .unwrap()
+        .query_row(sql, &[])
+        .await
+        .unwrap()
+        .unwrap()
+        .get(0)
 }
 
 /// Any gateway serves the files that another one has received. Nothing remains of removed files,
@@ -126,5 +132,11 @@ async fn server_crash_leaves_no_partial_files() {
 
 async fn count_stored_files(settings: &PostgresSettings) -> i64 {
     let sql = "SELECT count(*) FROM attachment_files";
-    PostgresPool::new(settings, 1).unwrap().query_row(sql, &[]).await.unwrap().unwrap().get(0)
+    PostgresPool::new("test", settings, 1)
+        .unwrap()
+        .query_row(sql, &[])
+        .await
+        .unwrap()
+        .unwrap()
+        .get(0)
 }

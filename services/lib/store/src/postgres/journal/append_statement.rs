@@ -111,7 +111,8 @@ impl BatchAppender {
         &mut self,
         batches: &mut [ConversationBatch<'_>],
     ) -> Result<Vec<RejectedBatch>, StatementError> {
-        let connection = self.pool.get_or_open_slot_connection(self.connection_index).await?;
+        let opening = self.pool.get_or_open_slot_connection(self.connection_index);
+        let (connection, _in_use) = self.pool.meter().measure_wait(opening).await?;
         // After a failure, only the batches that need these keys are rejected.
         if let Err(error) = self.load_missing_keys(&connection, batches).await {
             log_database_failure(&error);

@@ -28,7 +28,6 @@ impl BatchAppender {
         while !group.is_empty() {
             match self.append_batches(group.as_batches()).await {
                 Ok(rejected) if rejected.is_empty() => {
-                    metric_catalog::JOURNAL_GROUPS.increment(1);
                     metric_catalog::JOURNAL_RECORDS.increment(group.record_count());
                     metric_catalog::JOURNAL_GROUP_RECORDS.record(group.record_count() as f64);
                     metric_catalog::JOURNAL_COMMIT_SECONDS.record(started_at.elapsed());

@@ -84,10 +84,11 @@ impl PostgresJournal {
     /// Creates or updates the tables and starts the append workers.
     pub async fn open(settings: &PostgresSettings) -> Result<Self, PostgresOpenError> {
         migrate_schemas(settings, &[]).await?;
-        let pool = PostgresPool::new(settings, settings.other_connections)?;
+        let pool = PostgresPool::new("journal", settings, settings.other_connections)?;
         let long_query_pool =
-            PostgresPool::new(settings, PostgresSettings::LONG_QUERY_CONNECTIONS)?;
-        let append_pool = PostgresPool::new(settings, settings.append_connections)?;
+            PostgresPool::new("journal-scan", settings, PostgresSettings::LONG_QUERY_CONNECTIONS)?;
+        let append_pool =
+            PostgresPool::new("journal-append", settings, settings.append_connections)?;
 
         let worker_tasks = Supervisor::with_grace(CLOSE_TIMEOUT);
         let mut append_queues = Vec::new();

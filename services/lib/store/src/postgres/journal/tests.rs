@@ -100,7 +100,7 @@ async fn long_queries_have_their_own_connections() {
     let settings = create_empty_database().await;
     let mut journal = PostgresJournal::open(&settings).await.unwrap();
     let unreachable = PostgresSettings { url: "postgresql://x@127.0.0.1:1/x".into(), ..settings };
-    journal.pool = PostgresPool::new(&unreachable, 1).unwrap();
+    journal.pool = PostgresPool::new("test", &unreachable, 1).unwrap();
     let site = "one".parse().unwrap();
     let list = ConversationListQuery::ChangedSince {
         site,

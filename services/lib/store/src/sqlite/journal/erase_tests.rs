@@ -103,7 +103,10 @@ async fn deletion_frees_rows_and_leaves_no_copy_of_others() {
     let count_rows = |connection: &mut Connection| {
         connection.query_row("SELECT count(*) FROM segments", [], |row| row.get::<_, u32>(0))
     };
-    assert_eq!(journal.run_on_reader_thread(count_rows).await, Ok(deletion::GUARD_ROWS + 30));
+    assert_eq!(
+        journal.reader_threads.run_task(count_rows).await.unwrap(),
+        deletion::GUARD_ROWS + 30
+    );
     for id in kept {
         assert_eq!(read_all_records(&journal, id).await[0].payload, text);
         append_text(&journal, id, 1, String::new()).await;

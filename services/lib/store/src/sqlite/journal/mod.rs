@@ -40,6 +40,8 @@ use crate::journal::{
     Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError, PageWithSummary,
     PayloadReplacement, ReadCursors, RecordPage, RecordPageQuery, Snapshot, StoredConversation,
 };
+use crate::sqlite_step;
+use crate::statement_kind::StatementKind;
 use async_trait::async_trait;
 use checkpoint::{CheckpointLimits, CheckpointThread};
 use frontdesk_core::cluster::shard::ShardId;
@@ -213,7 +215,9 @@ impl SqliteJournal {
 
     /// The writer copies only the last pages of the log, so that appends wait only a moment.
     async fn try_to_truncate_wal(&self, reader_wait: Duration) -> Result<(), JournalError> {
-        let copied = self.long_query_thread.run_task(|c| checkpoint::copy_wal_before_truncation(c));
+        let copied = self.long_query_thread.run_step(sqlite_step!(reads "journal_copy_wal"), |c| {
+            checkpoint::copy_wal_before_truncation(c)
+        });
         if !copied.await.map_err(task_error_to_journal_error)? {
             return Err(JournalError::Unavailable("the write-ahead log is still in use".into()));
         }
@@ -229,18 +233,22 @@ impl SqliteJournal {
         if let Some(page) = read_queries::complete_page_from_tail_cache(&query, &tail_matches) {
             return Ok(page);
         }
-        let page = threads.run_task(move |connection| {
+        let page = threads.run_step(sqlite_step!(reads "journal_read_page"), move |connection| {
             read_queries::read_page_including_segments(connection, &query, tail_matches)
         });
         page.await.map_err(task_error_to_journal_error)
     }
 
-    async fn run_on_reader_thread<T, F>(&self, query: F) -> Result<T, JournalError>
+    async fn run_on_reader_thread<T, F>(
+        &self,
+        kind: StatementKind,
+        query: F,
+    ) -> Result<T, JournalError>
     where
         T: Send + 'static,
         F: FnOnce(&mut Connection) -> rusqlite::Result<T> + Send + 'static,
     {
-        self.reader_threads.run_task(query).await.map_err(task_error_to_journal_error)
+        self.reader_threads.run_step(kind, query).await.map_err(task_error_to_journal_error)
     }
 }
 
@@ -307,7 +315,7 @@ impl Journal for SqliteJournal {
         after: Option<ConversationId>,
         limit: u32,
     ) -> Result<Vec<PendingErasure>, JournalError> {
-        self.run_on_reader_thread(move |connection| {
+        self.run_on_reader_thread(sqlite_step!(reads "journal_list_erasures"), move |connection| {
             erase::list_pending_erasures(connection, after, limit)
         })
         .await
@@ -334,7 +342,7 @@ impl Journal for SqliteJournal {
     ) -> Result<Vec<ConversationId>, JournalError> {
         let _turn = self.erasure_turn.acquire().await.expect("the semaphore is never closed");
         self.submit_non_append_write(NonAppendWrite::DeleteErased(conversations.clone())).await?;
-        self.run_on_reader_thread(move |connection| {
+        self.run_on_reader_thread(sqlite_step!(reads "journal_find_existing"), move |connection| {
             deletion::select_existing(connection, conversations)
         })
         .await
@@ -345,9 +353,10 @@ impl Journal for SqliteJournal {
         conversation: ConversationId,
     ) -> Result<Option<StoredConversation>, JournalError> {
         let tail = self.tail.clone();
-        self.run_on_reader_thread(move |connection| {
-            read_queries::load_conversation(connection, &tail, conversation)
-        })
+        self.run_on_reader_thread(
+            sqlite_step!(reads "journal_load_conversation"),
+            move |connection| read_queries::load_conversation(connection, &tail, conversation),
+        )
         .await
     }
 
@@ -362,7 +371,8 @@ impl Journal for SqliteJournal {
     async fn scan_heads(&self, conversations: &[ConversationId]) -> Result<Vec<Seq>, JournalError> {
         let tail = self.tail.clone();
         let ids = conversations.to_vec();
-        let heads = self.long_query_thread.run_task(move |connection| {
+        let kind = sqlite_step!(reads "journal_scan_heads");
+        let heads = self.long_query_thread.run_step(kind, move |connection| {
             let mut heads = Vec::with_capacity(ids.len());
             for id in ids {
                 let page =
@@ -379,7 +389,8 @@ impl Journal for SqliteJournal {
         queries: Vec<RecordPageQuery>,
     ) -> Result<Vec<Option<PageWithSummary>>, JournalError> {
         let tail = self.tail.clone();
-        let pages = self.long_query_thread.run_task(move |connection| {
+        let kind = sqlite_step!(reads "journal_scan_pages");
+        let pages = self.long_query_thread.run_step(kind, move |connection| {
             let read = |query: &RecordPageQuery| {
                 let page = read_page_blocking(connection, &tail, query).ok()?;
                 let summary =
@@ -395,7 +406,7 @@ impl Journal for SqliteJournal {
         &self,
         conversation: ConversationId,
     ) -> Result<Option<Arc<ConversationSummary>>, JournalError> {
-        self.run_on_reader_thread(move |connection| {
+        self.run_on_reader_thread(sqlite_step!(reads "journal_load_summary"), move |connection| {
             read_queries::load_conversation_summary(connection, conversation)
         })
         .await
@@ -410,9 +421,10 @@ impl Journal for SqliteJournal {
             true => &self.long_query_thread,
             false => &self.reader_threads,
         };
-        let list = threads.run_task(move |connection| {
-            read_queries::list_conversation_summaries(connection, &query, limit)
-        });
+        let list = threads
+            .run_step(sqlite_step!(reads "journal_list_summaries"), move |connection| {
+                read_queries::list_conversation_summaries(connection, &query, limit)
+            });
         list.await.map_err(task_error_to_journal_error)
     }
 
@@ -425,7 +437,7 @@ impl Journal for SqliteJournal {
             return Ok(Some(seq));
         }
         let key = key.clone();
-        self.run_on_reader_thread(move |connection| {
+        self.run_on_reader_thread(sqlite_step!(reads "journal_find_dedup_key"), move |connection| {
             segments::find_seq_of_compacted_key(connection, conversation, &key)
         })
         .await

@@ -14,6 +14,7 @@ use crate::commit_spans::GroupCommitSpans;
 use crate::journal::{AppendOutcome, JournalError, PayloadReplacement};
 use crate::sqlite::database_file::truncate_wal;
 use crate::sqlite::error::is_certainly_not_committed;
+use crate::sqlite_step;
 use frontdesk_telemetry::metric_catalog;
 use rusqlite::Connection;
 use std::sync::Arc;
@@ -112,7 +113,9 @@ impl JournalWriter {
                 // Only a checkpoint shortens the file.
                 self.checkpoint_scheduler.begin_checkpoint();
             }
-        } else if let Err(failure) = self.commit_group(&mut []) {
+        } else if let Err(failure) =
+            sqlite_step!(writes "journal_flush").measure_step(|| self.commit_group(&mut []))
+        {
             self.waiting_flushes.drain(..).for_each(|job| job.send_failure(&failure));
         }
     }
@@ -121,7 +124,8 @@ impl JournalWriter {
         let started_at = Instant::now();
         let spans =
             GroupCommitSpans::start_commit_spans(filter_append_jobs(group).map(|job| &job.append));
-        let result = self.commit_group(group);
+        let result =
+            sqlite_step!(writes "journal_append_group").measure_step(|| self.commit_group(group));
         spans.finish_commit_spans(
             filter_append_jobs(group).count(),
             result.as_ref().map(drop).map_err(Into::into),
@@ -130,7 +134,6 @@ impl JournalWriter {
         if let Ok(records) = result {
             metric_catalog::JOURNAL_COMMIT_SECONDS.record(started_at.elapsed());
             metric_catalog::JOURNAL_GROUP_RECORDS.record(records as f64);
-            metric_catalog::JOURNAL_GROUPS.increment(1);
             metric_catalog::JOURNAL_RECORDS.increment(records as u64);
         } else {
             metric_catalog::JOURNAL_GROUP_FAILURES.increment(1);
@@ -151,9 +154,11 @@ impl JournalWriter {
             && let NonAppendWrite::AfterCommit(work) = &non_append.write
         {
             non_append.result = match work {
-                PostCommitWork::ReplacePayloads(replacement) => self
-                    .commit_payload_replacement(replacement)
-                    .map_err(|e| unavailable_error("failed to replace payloads", &e)),
+                PostCommitWork::ReplacePayloads(replacement) => {
+                    sqlite_step!(writes "journal_erase")
+                        .measure_step(|| self.commit_payload_replacement(replacement))
+                        .map_err(|e| unavailable_error("failed to replace payloads", &e))
+                }
                 PostCommitWork::FlushRecentTables => {
                     self.compaction.request_flush();
                     return self.waiting_flushes.push(job);

@@ -1,0 +1,167 @@
+//! Measures each call to another role once, as its caller sees it.
+//!
+//! `with_deadlines` starts the timer, because the calls of all traits pass through it, also within
+//! one process. It cannot know whether a call will leave the process: a cache may answer, or this
+//! process may own the shard. The transport therefore reports that, through a task-local variable.
+//! For example, `Desk.find_site_config` counts with `network="yes"` only when the cache misses.
+//!
+//! A few calls reach the transport without such a timer, for example heartbeats, and the batches in
+//! which another task sends proposals to `presence`. The transport then measures each attempt.
+
+use super::RpcMethod;
+use frontdesk_proto::ApiError;
+use frontdesk_telemetry::operations::{
+    OperationMeter, OperationOutcome, OperationTimer, ROLE_CALLS,
+};
+use futures::FutureExt as _;
+use parking_lot::Mutex;
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+/// The `CallMeters` of a name such as `Desk.find_site_config`. Only the first use looks them up.
+#[macro_export]
+macro_rules! call_meters {
+    ($name:expr) => {{
+        static METERS: ::std::sync::LazyLock<$crate::calls::CallMeters> =
+            ::std::sync::LazyLock::new(|| $crate::calls::CallMeters::register($name));
+        *METERS
+    }};
+}
+
+#[derive(Debug, Clone, Copy)]
+pub struct CallMeters {
+    in_process: &'static OperationMeter,
+    over_network: &'static OperationMeter,
+}
+
+struct MeasuredCall {
+    meters: CallMeters,
+    /// `None` once a caller has taken it along.
+    timer: RefCell<Option<OperationTimer>>,
+}
+
+tokio::task_local! {
+    static MEASURED_CALL: MeasuredCall;
+}
+
+impl CallMeters {
+    pub fn register(name: &str) -> Self {
+        Self {
+            in_process: ROLE_CALLS.register_meter([name, "no"]),
+            over_network: ROLE_CALLS.register_meter([name, "yes"]),
+        }
+    }
+
+    pub fn measure_call<T>(
+        self,
+        call: impl Future<Output = Result<T, ApiError>>,
+    ) -> impl Future<Output = Result<T, ApiError>> {
+        let finish = |answer: &Result<T, ApiError>| {
+            finish_timer(MEASURED_CALL.with(|call| call.timer.take()), answer);
+        };
+        MEASURED_CALL.scope(self.start_call(), call.inspect(finish))
+    }
+
+    /// For a call that is on its way when `send` returns. The caller finishes the timer.
+    pub(crate) fn measure_sending<T>(
+        self,
+        send: impl FnOnce() -> T,
+    ) -> (T, Option<OperationTimer>) {
+        MEASURED_CALL.sync_scope(self.start_call(), || {
+            let sent = send();
+            (sent, MEASURED_CALL.with(|call| call.timer.take()))
+        })
+    }
+
+    fn start_call(self) -> MeasuredCall {
+        MeasuredCall { meters: self, timer: RefCell::new(Some(self.in_process.start_timer())) }
+    }
+
+    fn of_method(method: RpcMethod) -> Self {
+        static METERS: LazyLock<Mutex<HashMap<RpcMethod, CallMeters>>> =
+            LazyLock::new(Mutex::default);
+        *METERS.lock().entry(method).or_insert_with(|| Self::register(&name_of_method(method)))
+    }
+}
+
+/// Reports that the running call leaves the process. Returns false if nothing measures it.
+pub(crate) fn mark_call_as_remote() -> bool {
+    let marked = MEASURED_CALL.try_with(|call| {
+        if let Some(timer) = &mut *call.timer.borrow_mut() {
+            timer.move_to_meter(call.meters.over_network);
+        }
+    });
+    marked.is_ok()
+}
+
+/// Like `mark_call_as_remote`, but returns a timer for a call that has none yet.
+pub(crate) fn begin_remote_attempt(method: RpcMethod) -> Option<OperationTimer> {
+    let is_measured = mark_call_as_remote();
+    (!is_measured).then(|| CallMeters::of_method(method).over_network.start_timer())
+}
+
+pub(crate) fn finish_timer<T>(timer: Option<OperationTimer>, answer: &Result<T, ApiError>) {
+    if let Some(timer) = timer {
+        timer.finish(outcome_of_answer(answer));
+    }
+}
+
+pub fn outcome_of_answer<T>(answer: &Result<T, ApiError>) -> OperationOutcome {
+    answer.as_ref().map_or_else(outcome_of_error, |_| OperationOutcome::Ok)
+}
+
+pub fn outcome_of_error(error: &ApiError) -> OperationOutcome {
+    match error {
+        ApiError::Unavailable { .. } | ApiError::OwnedByOtherNode | ApiError::Internal(_) => {
+            OperationOutcome::Failed
+        }
+        _ => OperationOutcome::Rejected,
+    }
+}
+
+/// Names a gRPC method in the way of the traits.
+fn name_of_method(method: RpcMethod) -> String {
+    let service = method.service.rsplit('.').next().unwrap_or_default();
+    let mut name = format!("{}.", service.trim_end_matches("Service"));
+    for (index, letter) in method.name.char_indices() {
+        if index > 0 && letter.is_ascii_uppercase() {
+            name.push('_');
+        }
+        name.push(letter.to_ascii_lowercase());
+    }
+    name
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn each_call_is_counted_once_and_shows_whether_it_left_the_process() {
+        let metrics = frontdesk_telemetry::init_metrics(|_| false).unwrap();
+        let method = RpcMethod::json("frontdesk.internal.v1.ProbeService", "SendBeat");
+        let send = || async {
+            let answer = Err::<(), _>(ApiError::unavailable("nobody answers"));
+            finish_timer(begin_remote_attempt(method), &answer);
+            answer
+        };
+
+        let local_role = async {
+            CallMeters::register("Probe.inner").measure_call(send()).await.unwrap_err();
+            Ok(())
+        };
+        CallMeters::register("Probe.outer").measure_call(local_role).await.unwrap();
+        send().await.unwrap_err();
+
+        let page = metrics.render_prometheus_text();
+        let prefix = r#"frontdesk_role_calls_total{call="Probe."#;
+        let series = page.lines().filter_map(|line| line.strip_prefix(prefix)?.strip_suffix("} 1"));
+        let expected = [
+            r#"inner",network="yes",cause="demand",outcome="failed""#,
+            r#"outer",network="no",cause="demand",outcome="ok""#,
+            r#"send_beat",network="yes",cause="demand",outcome="failed""#,
+        ];
+        assert_eq!(Vec::from_iter(series), expected);
+    }
+}
