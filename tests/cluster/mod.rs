@@ -3,6 +3,7 @@
 
 mod assistant;
 mod backup;
+mod chat_cost;
 mod courier_absence;
 mod desk_database;
 mod incoming_email;

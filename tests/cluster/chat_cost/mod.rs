@@ -1,0 +1,188 @@
+//! Plays one whole chat on a quiet cluster, and fails if it causes more work than its budget.
+//!
+//! At the rates of a real team, most of a chat's cost is small round trips. Their number does not
+//! depend on the machine, so a test can hold it, if it avoids two traps.
+//!
+//! A slow run contains more heartbeats, polls and audits. The processes mark that work at its
+//! source (`WorkCause`), and the test leaves it out. A poll that lacks the mark shows as a cluster
+//! that never comes to rest.
+//!
+//! Steps that follow each other quickly share statements and calls, which the steps of real people
+//! do not. The test therefore lets the cluster come to rest after each step. A busy machine may only
+//! seem to rest. The next step then shares some work, so the counts become smaller and not larger.
+//!
+//! The test prints the counts by kind. To see them, run
+//! `cargo test --test processes chat_cost -- --nocapture`. Lower a budget when a change saves work.
+
+mod work_counts;
+
+use super::has_rows;
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::server_frame::Frame;
+use frontdesk_proto::v1::{
+    ListConversationsRequest, ListPush, RateConversation, WatchInbox, WatchedList,
+};
+use frontdesk_tests::cluster::TestCluster;
+use frontdesk_tests::deadline::{STEP_TIMEOUT, wait_until};
+use frontdesk_tests::test_connection::TestConnection;
+use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
+use serde_json::json;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use work_counts::{WorkCounts, WorkUnit};
+
+const BUDGETS: [(WorkUnit, u64); 4] = [
+    (WorkUnit::Statements, 330),
+    (WorkUnit::Commits, 95),
+    (WorkUnit::Calls, 165),
+    (WorkUnit::Publishes, 45),
+];
+const MESSAGES: usize = 12;
+/// Longer than the pauses in which the courier and the pushed lists gather work.
+const REST_TIME: Duration = Duration::from_millis(450);
+const CLUSTER_ARGUMENTS: &str =
+    "--presence 1 --sessions 1 --gateways 1 --queueing 1 --routing 1 --couriers 1 --assistants 1";
+
+/// A site with the assistant, a webhook, and one agent whose workspace is open.
+struct QuietDesk {
+    cluster: TestCluster,
+    webhook: WebhookReceiver,
+    agent: TestConnection,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ChatPace {
+    /// Only fills the caches.
+    Hurried,
+    RestAfterEachStep,
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn whole_chat_stays_within_its_budgets() {
+    let mut desk = QuietDesk::start().await;
+    desk.play_chat(2, ChatPace::Hurried).await;
+    let before = desk.wait_for_all_work().await;
+
+    desk.play_chat(MESSAGES, ChatPace::RestAfterEachStep).await;
+    let work = desk.wait_for_all_work().await.since(&before);
+
+    println!("{work}");
+    for (unit, budget) in BUDGETS {
+        let count = work.total(unit);
+        assert!(count <= budget, "{unit:?}: {count}, but the budget is {budget}");
+        assert!(count > budget / 2, "{unit:?}: only {count}, so lower the budget of {budget}");
+    }
+    desk.cluster.stop();
+}
+
+impl QuietDesk {
+    async fn start() -> Self {
+        let settings = [
+            ("courier.webhook_allowed_networks".into(), r#"["127.0.0.1"]"#.into()),
+            // A check is periodic, but it wakes the subscribers, whose work is not marked.
+            ("courier.check_secs".into(), "3600".into()),
+        ];
+        let arguments = Vec::from_iter(CLUSTER_ARGUMENTS.split(' '));
+        let cluster = TestCluster::start_with_settings(&arguments, &settings).await;
+        let gateway = cluster.gateway(0);
+
+        let webhook = WebhookReceiver::start(Duration::ZERO).await;
+        add_webhook(&gateway, "crm", &format!("url: '{}'", webhook.url()));
+        let article =
+            json!({ "texts": [{ "language": "en", "title": "Refunds", "body": "Soon." }] });
+        gateway.supervisor().await.call_json("CreateArticle", json!({ "article": article })).await;
+        gateway.apply_document("assistant: { enabled: true }");
+
+        let mut agent = gateway.connect_online_agent(Transport::Grpc, 0).await;
+        let query = ListConversationsRequest { assignee: "me".into(), ..Default::default() };
+        let lists = vec![WatchedList { list_id: 1, query: Some(query), size: 0 }];
+        agent
+            .request_or_panic(WatchInbox { enabled: true, views: true, alerts: true, lists })
+            .await;
+        Self { cluster, webhook, agent }
+    }
+
+    async fn play_chat(&mut self, messages: usize, pace: ChatPace) {
+        let mut visitor = self.cluster.gateway(0).connect_visitor(Transport::Grpc).await;
+        let id = visitor.start_conversation("Are there refunds?").await.conversation_id;
+        let choices = "This may answer your question:\n1. Refunds\n2. Talk to a person";
+        visitor.wait_for_message(choices).await;
+        self.end_step(pace).await;
+
+        visitor.send_message(&id, "2").await;
+        let offer = self.agent.wait_for_offer(&id).await;
+        self.end_step(pace).await;
+
+        self.agent.accept_offer(&offer).await;
+        self.wait_for_list_push("the chat's row", |push| !push.rows.is_empty()).await;
+        self.end_step(pace).await;
+
+        for number in 0..messages {
+            let mut people = [&mut self.agent, &mut visitor];
+            people.rotate_left(number % 2);
+            let [writer, reader] = people;
+            let text = format!("Message {number} in {id}");
+            let sent = writer.send_message(&id, &text).await;
+            reader.wait_for_message(&text).await;
+            self.webhook.wait_for_event(&id, sent.seq).await;
+            self.end_step(pace).await;
+        }
+
+        self.agent.resolve_conversation(&id).await;
+        self.wait_for_list_push("the row's removal", |push| push.removed_ids.contains(&id)).await;
+        self.end_step(pace).await;
+
+        let rating =
+            RateConversation { conversation_id: id.clone(), score: 5, comment: String::new() };
+        visitor.request_or_panic(rating).await;
+        visitor.wait_for_event_type("rated").await;
+        self.webhook.wait_for_event(&id, visitor.cursor_after_last_event(&id).seq).await;
+    }
+
+    async fn wait_for_list_push(
+        &mut self,
+        description: &str,
+        is_wanted: impl Fn(&ListPush) -> bool,
+    ) {
+        let select =
+            |frame: &Frame| matches!(frame, Frame::List(push) if is_wanted(push)).then_some(());
+        self.agent.wait_for_push(description, select).await;
+    }
+
+    async fn end_step(&mut self, pace: ChatPace) {
+        if pace == ChatPace::RestAfterEachStep {
+            self.wait_for_rest().await;
+        }
+    }
+
+    /// Also waits for the work that the courier has put off.
+    async fn wait_for_all_work(&mut self) -> WorkCounts {
+        let cluster = &self.cluster;
+        let has_no_due_work = || async move {
+            (!has_rows(cluster, "subscribers WHERE due_at IS NOT NULL")).then_some(())
+        };
+        self.agent
+            .read_frames_until(wait_until("the courier has no due work", has_no_due_work))
+            .await;
+        self.wait_for_rest().await
+    }
+
+    /// Returns the counts once they have stood still for `REST_TIME`.
+    async fn wait_for_rest(&mut self) -> WorkCounts {
+        let deadline = Instant::now() + STEP_TIMEOUT;
+        let mut earlier = WorkCounts::read(&self.cluster).await;
+        loop {
+            self.agent.read_frames_until(sleep(REST_TIME)).await;
+            let later = WorkCounts::read(&self.cluster).await;
+            if later == earlier {
+                return later;
+            }
+            assert!(
+                Instant::now() < deadline,
+                "the cluster never rests:\n{}",
+                later.since(&earlier)
+            );
+            earlier = later;
+        }
+    }
+}
