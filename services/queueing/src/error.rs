@@ -1,5 +1,5 @@
-//! Why this role cannot answer now. All these errors are temporary: the reconciler repeats lost
-//! notifications, and callers must try again.
+//! Why this role cannot answer now. All these errors are temporary: `sessions` reports a
+//! rejected push as a gap, and other callers must try again.
 
 use frontdesk_rpc::ApiError;
 

@@ -6,6 +6,10 @@
 //! queues of a site. A transfer between queues therefore stays within one task, and no two tasks
 //! handle the same conversation.
 //!
+//! `sessions` pushes every changed conversation, so this role reads the open ones only after a
+//! takeover or a lost push, and in a slow audit (`reconciler`). `routing` gets the same pushes and
+//! sorts them by the same rule, so it asks nothing here, and assigns chats while this role is away.
+//!
 //! This role also wakes conversations, because a conversation has no task or clock of its own. When
 //! an alarm or another timer is due, it sends `CheckTimers`, and the conversation decides what
 //! follows. For a conversation that is snoozed or in the inbox, the journal stores the timer, and

@@ -1,6 +1,6 @@
-//! The reconciler: keeps the groups consistent with the other roles. It receives agent changes, and
-//! compares the groups with the conversations every few seconds, so that lost notifications are
-//! corrected.
+//! The reconciler: keeps the groups consistent with the other roles. It passes on the changes of
+//! agents and settings, and loads the timers that end soon. It also compares the groups with the
+//! open conversations, whenever its `ReconcileSchedule` says so.
 
 use crate::deps::QueueingDeps;
 use crate::finished_chats::FinishedChatReader;
@@ -15,22 +15,22 @@ use frontdesk_core::queue::SNOOZED_TIMER_HORIZON;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::paging::OpenConversationPager;
 use frontdesk_rpc::api::presence::PresenceChange;
+use frontdesk_rpc::api::reconcile_schedule::{ReconcileCause, ReconcileSchedule};
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch};
 use frontdesk_telemetry::metric_catalog;
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
 
-/// After a comparison the task pauses for this many times its duration, to limit the load.
-const RECONCILE_PAUSE_FACTOR: u32 = 5;
 /// Missing conversations that one comparison looks up. The next one continues with the rest.
 const MAX_MISSING_LOOKUPS: usize = 256;
 const SNOOZED_PER_PAGE: u32 = 500;
-/// Pause between attempts at the first listing. Until it succeeds, requests are rejected.
-const FIRST_LISTING_RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// Half of `SNOOZED_TIMER_HORIZON`, so that a slow or failed listing makes no timer late.
+const TIMER_LISTING_INTERVAL: Duration = Duration::from_secs(30);
+const TIMER_LISTING_RETRY_PAUSE: Duration = Duration::from_secs(5);
 
 type KnownOpenConversation = (SiteId, ConversationId, Seq);
 
@@ -46,9 +46,11 @@ pub(crate) struct QueueingReconciler {
     deps: QueueingDeps,
     groups: SiteGroupMailboxes,
     site_configs: Arc<SiteConfigCache>,
-    reconcile_interval: Duration,
+    schedule: ReconcileSchedule,
     reconcile_requests: mpsc::Receiver<ReconcileRequest>,
-    is_ready: bool,
+    /// Signals that `sessions` has reported a gap.
+    gap: Arc<Notify>,
+    next_timer_listing: Instant,
     pager: OpenConversationPager,
     /// Known as open, but not listed. They wait to be looked up.
     missing: Vec<KnownOpenConversation>,
@@ -62,16 +64,18 @@ impl QueueingReconciler {
         deps: QueueingDeps,
         groups: SiteGroupMailboxes,
         site_configs: Arc<SiteConfigCache>,
-        reconcile_interval: Duration,
+        audit_interval: Duration,
         reconcile_requests: mpsc::Receiver<ReconcileRequest>,
+        gap: Arc<Notify>,
     ) -> Self {
         Self {
             deps,
             groups,
             site_configs,
-            reconcile_interval,
+            schedule: ReconcileSchedule::new(audit_interval),
             reconcile_requests,
-            is_ready: false,
+            gap,
+            next_timer_listing: Instant::now() + TIMER_LISTING_INTERVAL,
             pager: OpenConversationPager::default(),
             missing: Vec::new(),
             sites_with_history: HashSet::new(),
@@ -109,20 +113,18 @@ impl QueueingReconciler {
 
     async fn run_comparisons(&mut self) {
         let mut agent_changes = self.deps.presence.subscribe_presence_changes();
-        let mut next_reconcile = Instant::now();
         loop {
             tokio::select! {
-                () = sleep_until(next_reconcile) => {
-                    let started_at = Instant::now();
+                () = sleep_until(self.schedule.next_start()) => {
                     self.reconcile_site_groups().await;
-                    let pause = if self.is_ready { self.reconcile_interval } else { FIRST_LISTING_RETRY_PAUSE };
-                    next_reconcile = Instant::now() + pause.max(started_at.elapsed() * RECONCILE_PAUSE_FACTOR);
                 }
+                () = self.gap.notified() => self.schedule.request_comparison(ReconcileCause::Gap),
+                () = sleep_until(self.next_timer_listing) => self.load_timers_that_end_soon().await,
                 Some(request) = self.reconcile_requests.recv() => {
                     // This node may have owned these shards before, and have read their history.
                     let acquired = &request.acquired_shards;
                     self.retain_history(|site| !acquired.contains(&ShardId::of_site(site)));
-                    self.pager = OpenConversationPager::default();
+                    self.schedule.request_comparison(ReconcileCause::Takeover);
                     let is_complete = self.reconcile_site_groups().await;
                     // Fails if the caller has given up, which is fine.
                     let _ = request.reply.send(is_complete);
@@ -137,7 +139,7 @@ impl QueueingReconciler {
     }
 
     /// Passes an agent change to its group. Returns false when presence has stopped.
-    async fn forward_agent_change(&self, change: Result<PresenceChange, RecvError>) -> bool {
+    async fn forward_agent_change(&mut self, change: Result<PresenceChange, RecvError>) -> bool {
         match change {
             Ok(change) => self.send_agents_to_groups(vec![change.agent]).await,
             Err(RecvError::Lagged(_)) => {
@@ -145,8 +147,9 @@ impl QueueingReconciler {
                     frontdesk_telemetry::warn_after_start!(
                         event = "queueing.agent_list_failed",
                         error = %e,
-                        "failed to list agents, retrying at the next check of the queues"
+                        "failed to list agents, retrying with a comparison of the queues"
                     );
+                    self.schedule.request_comparison(ReconcileCause::Gap);
                 }
             }
             Err(RecvError::Closed) => return false,
@@ -201,6 +204,7 @@ impl QueueingReconciler {
                     "failed to read finished chats for wait estimates, retrying"
                 );
                 self.sites_with_history.remove(&reader.site);
+                self.schedule.request_comparison(ReconcileCause::Doubt);
             }
         }
     }
@@ -227,7 +231,11 @@ impl QueueingReconciler {
     /// Compares the groups with the conversations. Returns whether all open conversations are
     /// known.
     async fn reconcile_site_groups(&mut self) -> bool {
+        if self.schedule.begin_comparison().needs_whole_list() {
+            self.pager = OpenConversationPager::default();
+        }
         if let Err(e) = self.sync_queues_with_conversations().await {
+            self.schedule.retry_comparison();
             metric_catalog::QUEUEING_RECONCILE_FAILURES.increment(1);
             frontdesk_telemetry::warn_after_start!(
                 event = "queueing.reconcile_failed",
@@ -237,13 +245,21 @@ impl QueueingReconciler {
             return false;
         }
 
+        self.schedule.finish_comparison(self.pager.has_ended_pass() && self.missing.is_empty());
         self.start_history_readers();
-        self.is_ready = true;
         for index in 0..self.groups.mailboxes.len() {
             self.send_to_group(index, SiteGroupMessage::ListingComplete).await;
         }
 
+        // A lost push may also have set a timer.
+        self.load_timers_that_end_soon().await;
+        true
+    }
+
+    async fn load_timers_that_end_soon(&mut self) {
+        self.next_timer_listing = Instant::now() + TIMER_LISTING_INTERVAL;
         if let Err(e) = self.schedule_timers_of_snoozed_conversations().await {
+            self.next_timer_listing = Instant::now() + TIMER_LISTING_RETRY_PAUSE;
             metric_catalog::QUEUEING_RECONCILE_FAILURES.increment(1);
             frontdesk_telemetry::warn_after_start!(
                 event = "queueing.snoozed_list_failed",
@@ -251,7 +267,6 @@ impl QueueingReconciler {
                 "failed to list the snoozed conversations that wake soon, retrying"
             );
         }
-        true
     }
 
     /// The groups keep no other snoozed conversations, so their number costs nothing.

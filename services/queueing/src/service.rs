@@ -11,10 +11,7 @@ use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
-use frontdesk_core::queue::WaitingConversation;
-use frontdesk_rpc::api::queueing::{
-    QueueChange, QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing,
-};
+use frontdesk_rpc::api::queueing::{QueueKey, QueuePosition, QueueView, Queueing};
 use frontdesk_rpc::api::routing::ConversationObserver;
 use frontdesk_rpc::{AcquireError, ApiError, FairSender, ShardHost, ShardOwnership, fair_channel};
 use frontdesk_runtime::Supervisor;
@@ -22,17 +19,14 @@ use frontdesk_telemetry::metric_catalog;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tokio::sync::{broadcast, mpsc, oneshot};
-
-/// Changes that a listener may lag behind before it must read all queues again.
-const QUEUE_CHANGE_BUFFER: usize = 1_024;
+use tokio::sync::{Notify, mpsc, oneshot};
 
 pub struct QueueingService {
-    groups: SiteGroupMailboxes,
+    pub(crate) groups: SiteGroupMailboxes,
     site_configs: Arc<SiteConfigCache>,
-    queue_changes: broadcast::Sender<QueueChange>,
     owned_shards: ShardOwnership,
     reconcile_sender: mpsc::Sender<ReconcileRequest>,
+    gap: Arc<Notify>,
 }
 
 /// Starts the role's tasks: the groups and the reconciler. Until the first listing of all
@@ -43,13 +37,12 @@ pub fn start_queueing(
 ) -> (Arc<QueueingService>, Supervisor) {
     // The reconciler sends each group only changes, so neither can restart without the other.
     let tasks = Supervisor::new();
-    let (queue_changes, _) = broadcast::channel(QUEUE_CHANGE_BUFFER);
     let mut mailboxes = Vec::new();
     let mut site_mailboxes = Vec::new();
     for _ in 0..settings.group_count() {
         let (sender, mailbox) = mpsc::channel(MAILBOX_CAPACITY);
         let (site_sender, site_mailbox) = fair_channel(MAILBOX_CAPACITY);
-        let group = SiteGroup::new(queue_changes.clone(), &deps);
+        let group = SiteGroup::new(&deps);
         tasks.spawn_vital("queueing.site_group", group.run_site_group(mailbox, site_mailbox));
         mailboxes.push(sender);
         site_mailboxes.push(site_sender);
@@ -59,18 +52,18 @@ pub fn start_queueing(
     let site_configs = Arc::new(SiteConfigCache::new(deps.sites.clone()));
     let owned_shards = deps.owned_shards.clone();
     let (reconcile_sender, reconcile_requests) = mpsc::channel(1);
-    let reconcile_interval = settings.reconcile_interval();
+    let gap = Arc::new(Notify::new());
     let reconciler = QueueingReconciler::new(
         deps,
         groups.clone(),
         site_configs.clone(),
-        reconcile_interval,
+        settings.audit_interval(),
         reconcile_requests,
+        gap.clone(),
     );
     tasks.spawn_vital("queueing.reconciler", reconciler.reconcile_and_follow_agents());
 
-    let service =
-        QueueingService { groups, site_configs, queue_changes, owned_shards, reconcile_sender };
+    let service = QueueingService { groups, site_configs, owned_shards, reconcile_sender, gap };
     (Arc::new(service), tasks)
 }
 
@@ -178,31 +171,19 @@ impl ConversationObserver for QueueingService {
         }
         Ok(result?)
     }
+
+    async fn observe_gap(&self) -> Result<(), ApiError> {
+        self.gap.notify_one();
+        Ok(())
+    }
 }
 
 #[async_trait]
 impl Queueing for QueueingService {
-    async fn list_waiting_conversations(
-        &self,
-        queue: &QueueKey,
-        limit: u32,
-    ) -> Result<Vec<WaitingConversation>, ApiError> {
-        self.check_site_ownership(&queue.site)?;
-        let build_message =
-            |reply| SiteGroupMessage::ListWaitingConversations(queue.clone(), limit, reply);
-        ask_group(self.groups.mailbox_of_site(&queue.site), Some(&queue.site), build_message).await
-    }
-
-    async fn list_active_queues(&self, site: Option<SiteId>) -> Result<Vec<QueueKey>, ApiError> {
-        let build_message = |reply| SiteGroupMessage::ListActiveQueues(site.clone(), reply);
-        if let Some(site) = &site {
-            self.check_site_ownership(site)?;
-            return ask_group(self.groups.mailbox_of_site(site), Some(site), build_message).await;
-        }
-
+    async fn list_active_queues(&self) -> Result<Vec<QueueKey>, ApiError> {
         let mut all = Vec::new();
         for group in &*self.groups.site_mailboxes {
-            all.extend(ask_group(group, None, build_message).await?);
+            all.extend(ask_group(group, None, SiteGroupMessage::ListActiveQueues).await?);
         }
         Ok(all)
     }
@@ -225,11 +206,5 @@ impl Queueing for QueueingService {
         let build_message =
             |reply| SiteGroupMessage::FindQueuePosition(site.clone(), conversation, reply);
         ask_group(self.groups.mailbox_of_site(site), Some(site), build_message).await
-    }
-}
-
-impl QueueChangeSource for QueueingService {
-    fn subscribe_queue_changes(&self) -> broadcast::Receiver<QueueChange> {
-        self.queue_changes.subscribe()
     }
 }

@@ -9,13 +9,14 @@ use std::time::Duration;
 pub struct QueueingSettings {
     /// The number of groups into which the sites are divided, 1–64. Each group is a task.
     pub site_groups: usize,
-    /// Seconds between two comparisons with the conversations.
+    /// Seconds between two audits, which compare the queues with the conversations. A takeover or a
+    /// lost update causes a comparison at once.
     pub reconcile_secs: u64,
 }
 
 impl Default for QueueingSettings {
     fn default() -> Self {
-        Self { site_groups: 4, reconcile_secs: 10 }
+        Self { site_groups: 4, reconcile_secs: 60 }
     }
 }
 
@@ -24,7 +25,7 @@ impl QueueingSettings {
         self.site_groups.clamp(1, 64)
     }
 
-    pub(crate) fn reconcile_interval(&self) -> Duration {
+    pub(crate) fn audit_interval(&self) -> Duration {
         Duration::from_secs(self.reconcile_secs.max(1))
     }
 }

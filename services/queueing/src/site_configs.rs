@@ -1,8 +1,7 @@
 //! Keeps the configurations of all sites, so that the queues go on while `desk` is away.
 
 use frontdesk_core::engine_config::EngineConfig;
-use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::queue::PriorityAndWeight;
+use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_runtime::changes::ChangedSites;
@@ -13,10 +12,6 @@ use std::time::Duration;
 use tokio::sync::SetOnce;
 
 const FIRST_LOAD_DEADLINE: Duration = Duration::from_secs(5);
-
-/// For queues that were removed from the configuration. Their conversations keep waiting.
-const REMOVED_QUEUE_PRIORITY: PriorityAndWeight =
-    PriorityAndWeight { priority_minutes: 0, weight: 1 };
 
 pub(crate) struct SiteConfigCache {
     sites: Arc<dyn SiteDirectory>,
@@ -69,11 +64,4 @@ impl SiteConfigCache {
     pub(crate) fn cached_sites(&self) -> Vec<SiteId> {
         self.configs.lock().keys().cloned().collect()
     }
-}
-
-pub(crate) fn queue_priority_and_weight(site: &EngineConfig, queue: &QueueId) -> PriorityAndWeight {
-    site.find_queue(queue).map_or(REMOVED_QUEUE_PRIORITY, |q| PriorityAndWeight {
-        priority_minutes: q.priority_minutes,
-        weight: q.weight,
-    })
 }

@@ -8,7 +8,6 @@ use crate::due_actions::DueActionRunner;
 use crate::error::QueueingError;
 use crate::finished_chats::FinishedChat;
 use crate::overflow::UnservedCommandSender;
-use crate::site_configs::queue_priority_and_weight;
 use crate::site_state::SiteState;
 use crate::{metrics, position_updates};
 use frontdesk_core::cluster::shard::ShardId;
@@ -16,17 +15,18 @@ use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::{ConversationId, QueueId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
-use frontdesk_core::queue::{OfferState, SiteQueues, WaitingConversation};
+use frontdesk_core::queue::{OfferState, SiteQueues};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ShardOwnership;
-use frontdesk_rpc::api::queueing::{QueueChange, QueueKey, QueuePosition, QueueView};
+use frontdesk_rpc::api::queueing::{QueueKey, QueuePosition, QueueView};
+use frontdesk_rpc::api::reconcile_schedule::is_push_overdue;
 use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::clock::Clock;
 use frontdesk_telemetry::metric_catalog;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{broadcast, oneshot};
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 /// Messages of one site that may wait for a group. A batch of conversation updates counts as one message. At
@@ -52,12 +52,14 @@ pub(crate) enum SiteGroupMessage {
     UpdateAgents(Vec<Arc<AgentView>>),
     /// Finished chats of a site, oldest first.
     AddFinishedChats(SiteId, Vec<FinishedChat>),
-    ListWaitingConversations(QueueKey, u32, SiteGroupReplySender<Vec<WaitingConversation>>),
-    ListActiveQueues(Option<SiteId>, SiteGroupReplySender<Vec<QueueKey>>),
+    ListActiveQueues(SiteGroupReplySender<Vec<QueueKey>>),
     ListSiteQueues(Arc<EngineConfig>, SiteGroupReplySender<Vec<QueueView>>),
     FindQueuePosition(SiteId, ConversationId, SiteGroupReplySender<Option<QueuePosition>>),
     /// Asks for all conversations that the group considers open.
     ListKnownOpenConversations(oneshot::Sender<Vec<(SiteId, ConversationId, Seq)>>),
+    /// Lets a test look at the group's state.
+    #[cfg(test)]
+    Inspect(Box<dyn FnOnce(&SiteGroup) + Send>),
 }
 
 pub(crate) struct SiteGroup {
@@ -65,7 +67,6 @@ pub(crate) struct SiteGroup {
     /// Sites where a visitor's position may have changed since the last update.
     sites_with_stale_positions: BTreeSet<SiteId>,
     is_ready: bool,
-    queue_changes: broadcast::Sender<QueueChange>,
     sessions: Arc<dyn Sessions>,
     pub(crate) unserved_commands: UnservedCommandSender,
     pub(crate) due_actions: DueActionRunner,
@@ -74,12 +75,11 @@ pub(crate) struct SiteGroup {
 }
 
 impl SiteGroup {
-    pub(crate) fn new(queue_changes: broadcast::Sender<QueueChange>, deps: &QueueingDeps) -> Self {
+    pub(crate) fn new(deps: &QueueingDeps) -> Self {
         Self {
             sites: HashMap::new(),
             sites_with_stale_positions: BTreeSet::new(),
             is_ready: false,
-            queue_changes,
             unserved_commands: UnservedCommandSender::new(deps.sessions.clone()),
             due_actions: DueActionRunner::new(deps.sessions.clone()),
             sessions: deps.sessions.clone(),
@@ -108,13 +108,8 @@ impl SiteGroup {
                 self.add_finished_chats(&site, &chats)
             }
             // Sending a reply fails if the caller has given up, which is fine.
-            SiteGroupMessage::ListWaitingConversations(queue, limit, reply) => {
-                let _ = reply
-                    .send(self.answer_if_ready(|g| g.list_waiting_conversations(&queue, limit)));
-            }
-            SiteGroupMessage::ListActiveQueues(site, reply) => {
-                let _ = reply
-                    .send(self.answer_if_ready(|group| group.list_active_queues(site.as_ref())));
+            SiteGroupMessage::ListActiveQueues(reply) => {
+                let _ = reply.send(self.answer_if_ready(Self::list_active_queues));
             }
             SiteGroupMessage::ListSiteQueues(config, reply) => {
                 let _ = reply.send(self.answer_if_ready(|g| g.list_queue_views(&config)));
@@ -126,6 +121,8 @@ impl SiteGroup {
             SiteGroupMessage::ListKnownOpenConversations(reply) => {
                 let _ = reply.send(self.list_known_open_conversations());
             }
+            #[cfg(test)]
+            SiteGroupMessage::Inspect(inspect) => inspect(self),
         }
     }
 
@@ -169,7 +166,7 @@ impl SiteGroup {
             let previous_counts = gauge_contribution_of_conversation(&site.queues, summary.id);
             let change = site
                 .queues
-                .apply_summary(summary, queue_priority_and_weight(config, &summary.queue));
+                .apply_summary(summary, config.priority_and_weight_of_queue(&summary.queue));
             if let Some((queue, waited)) = change.finished_wait {
                 let first_estimate = site.position_updates.first_sent_estimate(summary.id);
                 metrics::record_finished_wait(waited, first_estimate);
@@ -187,19 +184,32 @@ impl SiteGroup {
                 current_counts.0 - previous_counts.0,
                 current_counts.1 - previous_counts.1,
             );
-            self.announce_queue_changes(&summary.site, change.changed_queues);
+            self.handle_changed_queues(&summary.site, &change.changed_queues);
         }
     }
 
     /// Like `apply_conversation_updates`, but first forgets what the journal has lost.
     fn compare_with_journal(&mut self, listed: &[(Arc<ConversationSummary>, Arc<EngineConfig>)]) {
         for (summary, _) in listed {
+            if self.has_missed_change(summary) {
+                metric_catalog::QUEUEING_STALE_CONVERSATIONS.increment(1);
+            }
             let site = self.sites.get_mut(&summary.site);
             if let Some(version) = site.and_then(|site| site.queues.find_lost_version(summary)) {
                 self.remove_conversation(&summary.site, summary.id, version);
             }
         }
         self.apply_conversation_updates(listed);
+    }
+
+    /// A site that is being taken over has missed nothing, because it knew nothing.
+    fn has_missed_change(&self, listed: &ConversationSummary) -> bool {
+        let known =
+            self.sites.get(&listed.site).and_then(|site| site.queues.known_version(listed.id));
+        known < Some(listed.head_seq)
+            && is_push_overdue(listed, self.now())
+            && self.is_ready
+            && self.owned_shards.is_shard_ready(ShardId::of_site(&listed.site))
     }
 
     fn restart_waits_from_the_future(&mut self) {
@@ -209,7 +219,7 @@ impl SiteGroup {
         };
         let changes: Vec<_> = self.sites.iter_mut().map(restart).collect();
         for (site, queues) in changes {
-            self.announce_queue_changes(&site, queues);
+            self.handle_changed_queues(&site, &queues);
         }
     }
 
@@ -230,7 +240,7 @@ impl SiteGroup {
         if queue.is_some() {
             metrics::adjust_queue_gauges(-previous_counts.0, -previous_counts.1);
         }
-        self.announce_queue_changes(site, queue.into_iter().collect());
+        self.handle_changed_queues(site, queue.as_slice());
     }
 
     fn apply_site_config(&mut self, config: &Arc<EngineConfig>) {
@@ -241,17 +251,11 @@ impl SiteGroup {
         site.alarm_schedule.recheck_all(self.clock.now());
         site.schedule_alarm_check(CHECK_DELAY);
 
-        let mut reordered_queues = Vec::new();
         for queue in &config.queues {
-            if site
-                .queues
-                .set_priority_and_weight(&queue.id, queue_priority_and_weight(config, &queue.id))
-            {
-                reordered_queues.push(queue.id.clone());
-            }
+            let priority_and_weight = config.priority_and_weight_of_queue(&queue.id);
+            site.queues.set_priority_and_weight(&queue.id, priority_and_weight);
         }
 
-        self.announce_queue_changes(&config.id, reordered_queues);
         self.sites_with_stale_positions.insert(config.id.clone());
         self.schedule_unserved_check(&config.id, CHECK_DELAY);
     }
@@ -278,36 +282,19 @@ impl SiteGroup {
         }
     }
 
-    fn announce_queue_changes(&mut self, site: &SiteId, queues: Vec<QueueId>) {
+    fn handle_changed_queues(&mut self, site: &SiteId, queues: &[QueueId]) {
         if !queues.is_empty() {
             self.schedule_unserved_check(site, CHECK_DELAY);
-        }
-        for queue in queues {
             self.sites_with_stale_positions.insert(site.clone());
-            // Fails if there are no listeners, which is fine: routing lists all queues when it
-            // starts.
-            let _ = self
-                .queue_changes
-                .send(QueueChange { queue: QueueKey { site: site.clone(), queue } });
         }
     }
 
-    fn list_waiting_conversations(&self, queue: &QueueKey, limit: u32) -> Vec<WaitingConversation> {
-        let Some(site) = self.sites.get(&queue.site) else {
-            return vec![];
-        };
-        site.queues.unoffered_conversations(&queue.queue).take(limit as usize).cloned().collect()
-    }
-
-    fn list_active_queues(&self, site: Option<&SiteId>) -> Vec<QueueKey> {
+    fn list_active_queues(&self) -> Vec<QueueKey> {
         let queues_of_site = |(id, site): (&SiteId, &SiteState)| {
             let key = |queue: &QueueId| QueueKey { site: id.clone(), queue: queue.clone() };
             site.queues.non_empty_queues().map(key).collect::<Vec<_>>()
         };
-        match site {
-            Some(site) => self.sites.get_key_value(site).map(queues_of_site).unwrap_or_default(),
-            None => self.sites.iter().flat_map(queues_of_site).collect(),
-        }
+        self.sites.iter().flat_map(queues_of_site).collect()
     }
 
     fn list_queue_views(&self, config: &EngineConfig) -> Vec<QueueView> {

@@ -3,7 +3,6 @@
 use frontdesk_bus::Bus;
 use frontdesk_rpc::ShardOwnership;
 use frontdesk_rpc::api::presence::Presence;
-use frontdesk_rpc::api::queueing::Queueing;
 use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_runtime::clock::Clock;
@@ -14,7 +13,6 @@ use std::sync::Arc;
 pub struct RoutingDeps {
     pub sessions: Arc<dyn Sessions>,
     pub presence: Arc<dyn Presence>,
-    pub queueing: Arc<dyn Queueing>,
     pub sites: Arc<dyn SiteDirectory>,
     /// Connects to the agents' gateways.
     pub bus: Arc<dyn Bus>,

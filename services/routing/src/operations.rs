@@ -2,20 +2,20 @@
 //! may wait behind it.
 
 use crate::error::RoutingError;
-use crate::matching_input::MatchingInput;
 use crate::reconcile::ReconcileData;
 use crate::routed_conversations::HeldCapacity;
 use crate::saga::{OfferPlan, SagaReport, SagaRunner};
 use frontdesk_core::conversation::AssignRequest;
+use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, QueueId, SiteId};
 use frontdesk_core::limits::fair_slots::FairSlots;
 use frontdesk_core::principal::Principal;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::queueing::QueueKey;
 use frontdesk_runtime::tasks;
 use frontdesk_telemetry::metric_catalog;
 use std::collections::{HashMap, VecDeque};
 use std::future::Future;
+use std::sync::Arc;
 use tokio::sync::oneshot;
 use tokio::task::{Id, JoinSet};
 
@@ -32,10 +32,27 @@ pub(crate) type OperationReplySender = oneshot::Sender<Result<(), ApiError>>;
 
 pub(crate) enum ConversationOperation {
     Offer(OfferPlan),
-    Accept { principal: Principal, offer: OfferId, reply: OperationReplySender },
-    Decline { principal: Principal, offer: OfferId, reason: String, reply: OperationReplySender },
-    Assign { request: AssignRequest, reply: OperationReplySender },
-    Repair { site: SiteId, agents_to_check: Vec<AgentId> },
+    Accept {
+        principal: Principal,
+        offer: OfferId,
+        /// The router knows that this agent has this offer, so the saga need not read that.
+        is_known_offer: bool,
+        reply: OperationReplySender,
+    },
+    Decline {
+        principal: Principal,
+        offer: OfferId,
+        reason: String,
+        reply: OperationReplySender,
+    },
+    Assign {
+        request: AssignRequest,
+        reply: OperationReplySender,
+    },
+    Repair {
+        site: SiteId,
+        agents_to_check: Vec<AgentId>,
+    },
 }
 
 /// The result of a finished task.
@@ -43,8 +60,7 @@ pub(crate) enum RoutingTaskResult {
     OperationFinished(ConversationId, Box<SagaReport>),
     /// The operation panicked because of a bug.
     OperationPanicked(ConversationId),
-    MatchingInputRead(SiteId, Result<MatchingInput, ApiError>),
-    ActiveQueuesListed(Result<Vec<QueueKey>, ApiError>),
+    SiteConfigRead(SiteId, Result<Arc<EngineConfig>, ApiError>),
     ReconcileDataRead(Result<ReconcileData, ApiError>),
 }
 
@@ -260,8 +276,8 @@ async fn run_operation(
         ConversationOperation::Repair { site, agents_to_check } => {
             return saga.repair_conversation(conversation, site, agents_to_check).await;
         }
-        ConversationOperation::Accept { principal, offer, reply } => {
-            (reply, saga.accept_offer(&principal, conversation, offer).await)
+        ConversationOperation::Accept { principal, offer, is_known_offer, reply } => {
+            (reply, saga.accept_offer(&principal, conversation, offer, is_known_offer).await)
         }
         ConversationOperation::Decline { principal, offer, reason, reply } => {
             (reply, saga.decline_offer(&principal, conversation, offer, &reason).await)

@@ -3,8 +3,12 @@
 //! A saga leaves no record of its own, so after a crash the only trace is that the two sides
 //! disagree. An agent may hold slots for a conversation that does not name them, an offer may have
 //! expired, or a conversation may name an agent who is offline or has no reservation. The router
-//! looks for these cases every 10 s by default, and starts a repair for each. A new owner of a site
-//! first reads all open conversations, and later checks read only a part (`OpenConversationPager`).
+//! looks for these cases and starts a repair for each. The same list of conversations also replaces
+//! the pushes that were lost.
+//!
+//! `ReconcileSchedule` decides when: at once after a takeover or a gap, 10 s after a step has failed,
+//! and otherwise once a minute, as an audit. An audit of a long list reads it in parts
+//! (`OpenConversationPager`).
 
 use crate::agent_views::has_active_reservation;
 use crate::saga::SagaRunner;

@@ -1,6 +1,7 @@
 //! The open conversations that routing knows, and when to check each of them.
 
 use crate::agent_notices::{self, RoutingNotice};
+use crate::waiting_lines::WaitingLines;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
@@ -55,12 +56,6 @@ impl RoutedConversation {
         self.phase.assigned_or_offered_agent().and_then(Participant::agent_id)
     }
 
-    /// Whether the conversation can be offered. `version` is the version that the queue knows.
-    pub(crate) fn may_be_offered(&self, version: Seq) -> bool {
-        self.held_capacity.is_none()
-            && (self.phase == ConversationPhase::Waiting || version > self.head_seq)
-    }
-
     fn from_summary(summary: &ConversationSummary) -> Self {
         Self {
             head_seq: summary.head_seq,
@@ -95,6 +90,7 @@ fn invited_agents(summary: &ConversationSummary) -> Vec<AgentId> {
 #[derive(Default)]
 pub(crate) struct RoutedConversations {
     conversations: HashMap<ConversationId, RoutedConversation>,
+    pub(crate) waiting: WaitingLines,
     /// Conversations with guests or with agents who were asked to join or look. These are few.
     with_extra_agents: BTreeSet<ConversationId>,
     /// The reverse index of `RoutedConversation::involved_agents`.
@@ -118,6 +114,11 @@ impl RoutedConversations {
         let notices = self.store_summary(summary, now);
         self.add_to_agent_index(summary.id);
         notices
+    }
+
+    /// Whether the summary is newer than all that routing has seen of its conversation.
+    pub(crate) fn is_news(&self, summary: &ConversationSummary) -> bool {
+        self.conversations.get(&summary.id).is_none_or(|routed| routed.head_seq < summary.head_seq)
     }
 
     fn remove_from_agent_index(&mut self, conversation: ConversationId) {
@@ -160,6 +161,7 @@ impl RoutedConversations {
             }
         };
 
+        self.waiting.apply_summary(summary);
         if summary.guests.is_empty() && summary.attention_requests.is_empty() {
             self.with_extra_agents.remove(&summary.id);
         } else {
@@ -253,6 +255,7 @@ impl RoutedConversations {
         for routed in self.conversations.values_mut() {
             (routed.ask_again_at, routed.paused_until) = (None, None);
         }
+        self.waiting.restart_waits_from_the_future(now);
         for (_, conversation) in std::mem::take(&mut self.check_times) {
             self.set_check_time(conversation, Some(now));
         }
@@ -312,6 +315,7 @@ impl RoutedConversations {
         self.set_check_time(conversation, None);
         self.remove_from_agent_index(conversation);
         self.with_extra_agents.remove(&conversation);
+        self.waiting.remove_conversation(conversation);
         self.conversations.remove(&conversation);
     }
 

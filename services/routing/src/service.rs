@@ -20,8 +20,9 @@ use tokio::sync::{mpsc, oneshot};
 
 pub struct RoutingService {
     mailbox: FairSender<RouterMessage>,
-    /// Apart from the mailbox, because these messages must never be rejected.
-    shard_changes: mpsc::Sender<RouterMessage>,
+    /// Changes of shards and gaps. They are apart from the mailbox, because they must never be
+    /// rejected.
+    control: mpsc::Sender<RouterMessage>,
     owned_shards: ShardOwnership,
 }
 
@@ -31,12 +32,12 @@ pub fn start_routing(
     settings: &RoutingSettings,
 ) -> (Arc<RoutingService>, Supervisor) {
     let (mailbox, messages) = fair_channel(MAILBOX_CAPACITY);
-    let (shard_changes, changed_shards) = mpsc::channel(MAILBOX_CAPACITY);
+    let (control, control_messages) = mpsc::channel(MAILBOX_CAPACITY);
     let owned_shards = deps.owned_shards.clone();
 
     let tasks =
-        start_router(Router::new(deps, settings.reconcile_interval()), messages, changed_shards);
-    (Arc::new(RoutingService { mailbox, shard_changes, owned_shards }), tasks)
+        start_router(Router::new(deps, settings.audit_interval()), messages, control_messages);
+    (Arc::new(RoutingService { mailbox, control, owned_shards }), tasks)
 }
 
 impl RoutingService {
@@ -91,16 +92,17 @@ impl ShardHost for RoutingService {
     async fn acquire_shards(&self, shards: &[(ShardId, Epoch)]) -> Result<(), AcquireError> {
         // Queries are answered at once. Missing data only delays routing, because presence and the
         // conversation check every step.
-        self.owned_shards.add_owned_shards(shards.iter().map(|(shard, _)| *shard));
-        self.owned_shards.mark_shards_ready(shards.iter().map(|(shard, _)| *shard));
-        let sent = self.shard_changes.send(RouterMessage::ShardsAcquired).await;
+        let shards: Vec<ShardId> = shards.iter().map(|(shard, _)| *shard).collect();
+        self.owned_shards.add_owned_shards(shards.iter().copied());
+        self.owned_shards.mark_shards_ready(shards.iter().copied());
+        let sent = self.control.send(RouterMessage::ShardsAcquired(shards)).await;
         sent.map_err(|_| AcquireError::Unavailable(RoutingError::Stopping.to_string()))
     }
 
     async fn release_shards(&self, shards: &[ShardId]) {
         self.owned_shards.remove_shards(shards);
         // Fails only when the role stops.
-        let _ = self.shard_changes.send(RouterMessage::ShardsReleased).await;
+        let _ = self.control.send(RouterMessage::ShardsReleased).await;
     }
 }
 
@@ -125,6 +127,11 @@ impl ConversationObserver for RoutingService {
         }
         Ok(result?)
     }
+
+    async fn observe_gap(&self) -> Result<(), ApiError> {
+        let sent = self.control.send(RouterMessage::Gap).await;
+        Ok(sent.map_err(|_| RoutingError::Stopping)?)
+    }
 }
 
 #[async_trait]
@@ -139,6 +146,7 @@ impl Routing for RoutingService {
         self.run_agent_operation(principal, conversation, |reply| ConversationOperation::Accept {
             principal: caller,
             offer,
+            is_known_offer: false,
             reply,
         })
         .await

@@ -7,18 +7,19 @@ use std::time::Duration;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RoutingSettings {
-    /// Seconds between two searches for interrupted assignments.
+    /// Seconds between two audits, which search for interrupted assignments. A takeover or a lost
+    /// update causes a search at once.
     pub reconcile_secs: u64,
 }
 
 impl Default for RoutingSettings {
     fn default() -> Self {
-        Self { reconcile_secs: 10 }
+        Self { reconcile_secs: 60 }
     }
 }
 
 impl RoutingSettings {
-    pub(crate) fn reconcile_interval(&self) -> Duration {
+    pub(crate) fn audit_interval(&self) -> Duration {
         Duration::from_secs(self.reconcile_secs.max(1))
     }
 }

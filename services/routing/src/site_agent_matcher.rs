@@ -3,18 +3,18 @@
 
 use crate::agent_views::AgentViews;
 use crate::explanations::RecentExplanations;
-use crate::matching_input::{self, MatchingInput};
 use crate::metrics;
 use crate::operations::OperationRunner;
 use crate::routed_conversations::{HeldCapacity, RoutedConversations};
 use crate::saga::{OfferPlan, build_agent_queue_limit};
 use frontdesk_core::agent_matching::{
-    self, AgentCandidate, MatchOutcome, MatchRequest, MatchingRules, ProposedAssignment,
+    self, AgentCandidate, MatchRequest, MatchingRules, ProposedAssignment,
 };
 use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::principal::Participant;
+use frontdesk_core::queue::{PriorityAndWeight, WaitingConversation};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::api::routing::RoutingExplanation;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -26,18 +26,17 @@ use std::time::Instant;
 const MAX_OFFERS_PER_ROUND: usize = 256;
 /// If fewer operations than this can start, a round is not worth its cost and is postponed.
 const MIN_OFFERS_PER_ROUND: usize = 64;
-/// Conversations read from each queue beyond the free capacity.
-const EXTRA_READ_PER_QUEUE: u32 = 16;
+/// A round looks at so many conversations of each queue, however long it is. That is many more than
+/// the agents who become free at once, so chats that cannot be matched now do not block later ones.
+const MAX_REQUESTS_PER_QUEUE: usize = 256;
 
 #[derive(Default)]
 pub(crate) struct SiteAgentMatcher {
     /// Sites that need a new round because something has changed.
     dirty_sites: BTreeSet<SiteId>,
-    /// Sites whose waiting conversations are being read for a round.
+    /// Sites whose settings are being read for a round.
     sites_in_preparation: BTreeSet<SiteId>,
     next_round_times: BTreeMap<SiteId, Timestamp>,
-    /// Sites where reading only a few conversations per queue was not enough.
-    sites_to_read_fully: BTreeSet<SiteId>,
     pub(crate) explanations: RecentExplanations,
 }
 
@@ -89,80 +88,19 @@ impl SiteAgentMatcher {
         self.sites_in_preparation.remove(site);
     }
 
-    /// How many conversations the next round reads from each queue. This matches the free capacity,
-    /// unless that was not enough last time. `None` if no agent has capacity; a change of that
-    /// starts another round.
-    pub(crate) fn conversations_to_read_per_queue(
-        &self,
-        site: &SiteId,
-        agent_views: &AgentViews,
-        operations: &OperationRunner,
-    ) -> Option<u32> {
-        // So many agents with a free slot reach the limit, however large the team is.
-        let free_slots = agent_views
-            .agents_of_site(site)
-            .map(|view| view.free_slots())
-            .filter(|free_slots| *free_slots > 0)
-            .take(matching_input::MAX_READ_PER_QUEUE as usize)
-            .fold(0_u32, u32::saturating_add);
-        if free_slots == 0 {
-            return None;
-        }
-
-        // Queues still count conversations that are about to be offered, so these are added.
-        let offered_conversations =
-            u32::try_from(operations.capacity_being_offered().count()).unwrap_or(u32::MAX);
-        let read_limit = free_slots
-            .saturating_add(offered_conversations)
-            .saturating_add(EXTRA_READ_PER_QUEUE)
-            .min(matching_input::MAX_READ_PER_QUEUE);
-        Some(if self.sites_to_read_fully.contains(site) {
-            matching_input::MAX_READ_PER_QUEUE
-        } else {
-            read_limit
-        })
-    }
-
-    /// Checks whether the round read enough conversations to use the free capacity. If not, the
-    /// next round reads more.
-    fn schedule_full_read_if_needed(
-        &mut self,
-        input: &MatchingInput,
-        candidates: &[AgentCandidate],
-        outcome: &MatchOutcome,
-    ) {
-        let free_slots_of = |candidate: &AgentCandidate| {
-            u64::from(candidate.agent.free_slots().saturating_sub(candidate.pending_slots))
-        };
-        let assigned_slots: u64 = outcome.assignments.iter().map(|a| u64::from(a.weight)).sum();
-        let mut free_slots = 0_u64;
-        let has_slots_left = candidates.iter().any(|candidate| {
-            free_slots += free_slots_of(candidate);
-            free_slots > assigned_slots
-        });
-
-        let site = &input.config.id;
-        if outcome.has_more || !has_slots_left {
-            self.sites_to_read_fully.remove(site);
-        } else if input.is_truncated {
-            self.sites_to_read_fully.insert(site.clone());
-            self.mark_site_dirty(site);
-        }
-    }
-
     /// Runs one round. Returns the offers to make, and whether another round must follow because of
     /// the limit.
     pub(crate) fn plan_offers(
         &mut self,
-        input: &MatchingInput,
+        config: &EngineConfig,
         agent_views: &AgentViews,
         conversations: &mut RoutedConversations,
         operations: &OperationRunner,
         now: Timestamp,
     ) -> (Vec<OfferPlan>, bool) {
-        let site = &input.config.id;
-        let requests = self.build_match_requests(input, conversations, operations, now);
-        if requests.is_empty() && !input.is_truncated {
+        let site = &config.id;
+        let requests = self.build_match_requests(config, conversations, operations, now);
+        if requests.is_empty() {
             return (vec![], false);
         }
 
@@ -176,7 +114,6 @@ impl SiteAgentMatcher {
             outcome.assignments.len(),
             started_at.elapsed(),
         );
-        self.schedule_full_read_if_needed(input, &candidates, &outcome);
 
         let requests_by_conversation: HashMap<ConversationId, &MatchRequest> =
             requests.iter().map(|request| (request.entry.conversation, request)).collect();
@@ -196,41 +133,43 @@ impl SiteAgentMatcher {
         if let Some(recheck_at) = outcome.recheck_at {
             self.schedule_matching_round(site, recheck_at);
         }
-        let to_offer_plan = |assignment| build_offer_plan(assignment, &input.config, agent_views);
+        let to_offer_plan = |assignment| build_offer_plan(assignment, config, agent_views);
         (outcome.assignments.iter().filter_map(to_offer_plan).collect(), outcome.has_more)
     }
 
     fn build_match_requests(
         &mut self,
-        input: &MatchingInput,
+        config: &EngineConfig,
         conversations: &RoutedConversations,
         operations: &OperationRunner,
         now: Timestamp,
     ) -> Vec<MatchRequest> {
         let mut requests = Vec::new();
-        for (queue, entry) in &input.waiting {
-            if operations.has_running_operation(entry.conversation) {
-                continue;
-            }
-            let routed = conversations.find_conversation(entry.conversation);
-            if routed.is_some_and(|routed| !routed.may_be_offered(entry.version)) {
-                continue;
-            }
-            let paused = routed.and_then(|routed| routed.paused_until).filter(|until| now < *until);
-            if let Some(until) = paused {
-                self.schedule_matching_round(&input.config.id, until);
-                continue;
-            }
+        for (queue, line) in conversations.waiting.lines_of_site(&config.id) {
+            let PriorityAndWeight { priority_minutes, weight } =
+                config.priority_and_weight_of_queue(queue);
+            let rules = config
+                .queue_or_default(queue)
+                .map_or_else(Arc::<MatchingRules>::default, |queue| queue.rules.clone());
 
-            requests.push(MatchRequest {
-                queue: queue.clone(),
-                entry: entry.clone(),
-                ask_again_at: routed.and_then(|routed| routed.ask_again_at),
-                rules: input
-                    .config
-                    .queue_or_default(queue)
-                    .map_or_else(Arc::<MatchingRules>::default, |config| config.rules.clone()),
+            let at_rest = line.values().filter_map(|entry| {
+                let routed = conversations.find_conversation(entry.conversation)?;
+                let is_busy = routed.held_capacity.is_some()
+                    || operations.has_running_operation(entry.conversation);
+                (!is_busy).then_some((entry, routed))
             });
+            for (entry, routed) in at_rest.take(MAX_REQUESTS_PER_QUEUE) {
+                if let Some(until) = routed.paused_until.filter(|until| now < *until) {
+                    self.schedule_matching_round(&config.id, until);
+                    continue;
+                }
+                requests.push(MatchRequest {
+                    queue: queue.clone(),
+                    entry: WaitingConversation { priority_minutes, weight, ..entry.clone() },
+                    ask_again_at: routed.ask_again_at,
+                    rules: rules.clone(),
+                });
+            }
         }
         requests
     }

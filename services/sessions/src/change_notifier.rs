@@ -1,17 +1,30 @@
-//! Notifies queueing and routing of changed conversations, after the commit and without delaying
-//! the shards. Changes are dropped when too many wait. The reconcilers of those roles find them
-//! later.
+//! Pushes changed conversations to `queueing` and `routing`, after the commit and without delaying
+//! the shards.
+//!
+//! Both roles act on these pushes alone, so they must learn when one is lost. The pushes need no
+//! numbers for that, because each is a call with an answer, and so the sender knows of every loss.
+//! It does not keep the lost summaries. It only remembers that there is a gap, and reports that
+//! until the role has confirmed it. The role then reads the open conversations again
+//! (`frontdesk_rpc::api::reconcile_schedule`).
+//!
+//! For example, Ada resolves her chat while `routing` cannot be reached. The push fails, and the
+//! notice of the gap gets through when the network is back. `routing` finds a reservation for a
+//! chat that is no longer open, and releases it.
+//!
+//! A process that crashes takes its waiting pushes and its gaps with it. So whichever process takes
+//! over its shards reports a gap, once it has claimed them and the former owner can commit nothing
+//! more. A shard also reports one after a panic, and when the journal has lost events.
 
 use crate::metrics::SessionsMetrics;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_rpc::api::routing::ConversationObserver;
 use frontdesk_rpc::{FairReceiver, FairSender, fair_channel, with_deadline};
-use frontdesk_runtime::{Pacer, Supervisor};
-use std::collections::VecDeque;
+use frontdesk_runtime::{Backoff, Pacer, Supervisor};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::{Instant, sleep_until};
-use tracing::warn;
+use tokio::sync::Notify;
+use tokio::time::sleep;
+use tracing::{debug, warn};
 
 /// The maximum number of waiting changes of one site: 8 MiB at about 1 KiB each.
 const MAX_QUEUED_CHANGES: usize = 8_192;
@@ -21,12 +34,19 @@ const MAX_CHANGES_PER_NOTIFICATION: usize = 256;
 const NOTIFICATION_TIMEOUT: Duration = Duration::from_secs(5);
 /// While changes keep coming, those of this time share a notification.
 const NOTIFICATION_INTERVAL: Duration = Duration::from_millis(100);
-const ENDING_RETRY_DELAY: Duration = Duration::from_secs(3);
+/// The pause after each notice of a gap. It grows while the notices fail.
+const GAP_BACKOFF: Backoff = Backoff::doubling(Duration::from_millis(250), Duration::from_secs(2));
 
 #[derive(Clone)]
 pub(crate) struct ChangeNotifier {
     /// One for each observer, so that a slow one does not delay the other.
-    queues: Vec<FairSender<Arc<ConversationSummary>>>,
+    queues: Vec<ObserverQueue>,
+}
+
+#[derive(Clone)]
+struct ObserverQueue {
+    changes: FairSender<Arc<ConversationSummary>>,
+    gap: Arc<Notify>,
 }
 
 impl ChangeNotifier {
@@ -34,17 +54,22 @@ impl ChangeNotifier {
     pub(crate) fn start_notifier(
         observers: Vec<Arc<dyn ConversationObserver>>,
     ) -> (Self, Supervisor) {
-        let connect = |observer| {
-            let (queue, queued_changes) = fair_channel(MAX_QUEUED_CHANGES);
-            (queue, notify_observer(queued_changes, observer))
-        };
-        let (queues, loops): (_, Vec<_>) = observers.into_iter().map(connect).unzip();
+        let tasks = Supervisor::with_grace(NOTIFICATION_TIMEOUT);
+        let mut queues = Vec::new();
+        for observer in observers {
+            let (changes, queued_changes) = fair_channel(MAX_QUEUED_CHANGES);
+            let gap = Arc::new(Notify::new());
+            queues.push(ObserverQueue { changes, gap: gap.clone() });
 
-        let task = Supervisor::with_grace(NOTIFICATION_TIMEOUT);
-        for notifying in loops {
-            task.spawn_vital("sessions.notifier", notifying);
+            tasks.spawn_vital("sessions.notifier", async move {
+                tokio::select! {
+                    biased;
+                    () = push_changes(queued_changes, &gap, &*observer) => {}
+                    () = report_gaps(&gap, &*observer) => {}
+                }
+            });
         }
-        (Self { queues }, task)
+        (Self { queues }, tasks)
     }
 
     pub(crate) fn queue_changed_summary(
@@ -52,55 +77,68 @@ impl ChangeNotifier {
         summary: Arc<ConversationSummary>,
         metrics: &SessionsMetrics,
     ) {
-        let summary = match summary.attributes.is_empty() {
-            true => summary,
-            false => Arc::new(Arc::unwrap_or_clone(summary).without_attributes()),
+        let summary = if summary.attributes.is_empty() {
+            summary
+        } else {
+            Arc::new(Arc::unwrap_or_clone(summary).without_attributes())
         };
         for queue in &self.queues {
-            if queue.try_send(Some(summary.site.clone()), summary.clone()).is_err() {
+            if queue.changes.try_send(Some(summary.site.clone()), summary.clone()).is_err() {
                 metrics.dropped_notifications.increment(1);
+                queue.gap.notify_one();
             }
         }
     }
+
+    /// The observers may have missed changes that are in the journal, or know some that are not.
+    pub(crate) fn report_gap(&self) {
+        self.queues.iter().for_each(|queue| queue.gap.notify_one());
+    }
 }
 
-async fn notify_observer(
+async fn push_changes(
     mut queued_changes: FairReceiver<Arc<ConversationSummary>>,
-    observer: Arc<dyn ConversationObserver>,
+    gap: &Notify,
+    observer: &dyn ConversationObserver,
 ) {
     let mut pacer = Pacer::new(NOTIFICATION_INTERVAL);
     let mut was_full = false;
-    // A reconciler lists only live conversations, so it finds a lost ending late.
-    let mut lost_endings = VecDeque::new();
-    let mut retry_at = Instant::now();
-    loop {
-        let batch: Vec<_> = tokio::select! {
-            biased;
-            () = async { sleep_until(retry_at).await }, if !lost_endings.is_empty() => {
-                lost_endings.drain(..lost_endings.len().min(MAX_CHANGES_PER_NOTIFICATION)).collect()
-            }
-            first = queued_changes.recv() => {
-                let Some(first) = first else { return };
-                if !was_full {
-                    pacer.wait_for_turn().await;
-                }
-                let waiting = std::iter::from_fn(|| queued_changes.try_recv());
-                std::iter::once(first).chain(waiting).take(MAX_CHANGES_PER_NOTIFICATION).collect()
-            }
-        };
-
+    while let Some(first) = queued_changes.recv().await {
+        if !was_full {
+            pacer.wait_for_turn().await;
+        }
+        let waiting = std::iter::from_fn(|| queued_changes.try_recv());
+        let batch: Vec<_> =
+            std::iter::once(first).chain(waiting).take(MAX_CHANGES_PER_NOTIFICATION).collect();
         pacer.record_batch_size(batch.len());
         was_full = batch.len() == MAX_CHANGES_PER_NOTIFICATION;
-        let call = observer.observe_changed_conversations(batch.clone());
+
+        let call = observer.observe_changed_conversations(batch);
         if let Err(error) = with_deadline(NOTIFICATION_TIMEOUT, "queueing or routing", call).await {
             warn!(
                 event = "sessions.observer_failed",
                 %error,
-                "failed to report changes to queueing or routing, its next check finds them"
+                "failed to report changes to queueing or routing, asking it to reconcile"
             );
-            lost_endings.extend(batch.into_iter().filter(|summary| !summary.phase.is_live()));
-            lost_endings.truncate(MAX_QUEUED_CHANGES);
-            retry_at = Instant::now() + ENDING_RETRY_DELAY;
+            gap.notify_one();
         }
+    }
+}
+
+/// Never returns. Any number of gaps that arise during one notice share the next one.
+async fn report_gaps(gap: &Notify, observer: &dyn ConversationObserver) {
+    let mut failures: u32 = 0;
+    loop {
+        gap.notified().await;
+        let call = observer.observe_gap();
+        match with_deadline(NOTIFICATION_TIMEOUT, "queueing or routing", call).await {
+            Ok(()) => failures = 0,
+            Err(error) => {
+                debug!(%error, "failed to ask queueing or routing to reconcile, retrying");
+                failures = failures.saturating_add(1);
+                gap.notify_one();
+            }
+        }
+        sleep(GAP_BACKOFF.pause(failures)).await;
     }
 }

@@ -1,4 +1,5 @@
-//! Answers the calls of other roles that are not commands: lists, scans and erasures.
+//! Answers the calls of other roles that need no order: lists, scans, erasures and single
+//! commands of the system.
 
 use crate::conversation_lists::list_query_from_filter;
 use crate::event_scan::decode_followed_page;
@@ -7,20 +8,31 @@ use crate::service::SessionsService;
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
-    ConversationOpening, ConversationSummary, TimerFilter, TimerPosition,
+    Command, CommandEnvelope, ConversationOpening, ConversationSummary, TimerFilter, TimerPosition,
 };
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
-use frontdesk_core::principal::{Audience, Principal};
+use frontdesk_core::principal::{Audience, Origin, Principal};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::{
-    ConversationFilter, ConversationPageStart, ConversationSummaryPage, FollowedEventPage,
-    ScannedEventPage, Sessions, StatisticsRecordPage, TimerPage,
+    ConversationFilter, ConversationOwner as _, ConversationPageStart, ConversationSummaryPage,
+    FollowedEventPage, ScannedEventPage, Sessions, StatisticsRecordPage, TimerPage,
 };
 use frontdesk_store::journal::ConversationListQuery;
 
 #[async_trait]
 impl Sessions for SessionsService {
+    async fn apply_system_command(
+        &self,
+        conversation: ConversationId,
+        command: &Command,
+    ) -> Result<ConversationSummary, ApiError> {
+        let command = command.clone();
+        self.submit_command(CommandEnvelope { conversation, origin: Origin::System, command })
+            .await?;
+        self.read_summary(conversation, None, false).await
+    }
+
     async fn read_conversation_summary(
         &self,
         conversation: ConversationId,

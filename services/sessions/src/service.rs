@@ -284,7 +284,13 @@ impl ShardHost for SessionsService {
         self.claim_and_start_shards(shards).await.map_err(|error| match error {
             JournalError::Fenced { shard, epoch } => AcquireError::OutdatedEpoch { shard, epoch },
             error => AcquireError::Unavailable(error.to_string()),
-        })
+        })?;
+
+        // The former owner may have committed changes that it could not push any more.
+        if let Some(shard_deps) = &*self.shard_deps.lock() {
+            shard_deps.notifier.report_gap();
+        }
+        Ok(())
     }
 
     async fn release_shards(&self, shards: &[ShardId]) {

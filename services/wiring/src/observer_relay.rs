@@ -42,6 +42,13 @@ impl ConversationObserver for ObserverRelay {
         }
         Ok(())
     }
+
+    async fn observe_gap(&self) -> Result<(), ApiError> {
+        for observer in self.observers.get().into_iter().flatten() {
+            observer.observe_gap().await?;
+        }
+        Ok(())
+    }
 }
 
 #[cfg(test)]
@@ -56,6 +63,10 @@ mod tests {
             &self,
             _: Vec<Arc<ConversationSummary>>,
         ) -> Result<(), ApiError> {
+            Err(ApiError::unavailable("stopped"))
+        }
+
+        async fn observe_gap(&self) -> Result<(), ApiError> {
             Err(ApiError::unavailable("stopped"))
         }
     }

@@ -11,10 +11,10 @@ use frontdesk_desk_rpc::statistics::Statistics;
 use frontdesk_desk_rpc::visitor_data::VisitorData;
 use frontdesk_rpc::api::presence::Presence;
 use frontdesk_rpc::api::queueing::Queueing;
-use frontdesk_rpc::api::routing::Routing;
+use frontdesk_rpc::api::routing::{ConversationObserver, Routing};
 use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_rpc::api::sites::SiteDirectory;
-use frontdesk_rpc::{ClusterClient, RemotePresence, RemoteQueueing, RemoteSessions};
+use frontdesk_rpc::{ClusterClient, RemotePresence, RemoteSessions};
 use frontdesk_runtime::Supervisor;
 use std::sync::Arc;
 
@@ -26,6 +26,8 @@ pub struct Peers {
     pub presence: Option<Arc<dyn Presence>>,
     pub queueing: Option<Arc<dyn Queueing>>,
     pub routing: Option<Arc<dyn Routing>>,
+    /// The receivers of changed conversations, which are `queueing` and `routing`.
+    pub observers: Option<Vec<Arc<dyn ConversationObserver>>>,
     pub desk: Option<Arc<dyn Desk>>,
     pub desk_api: Option<Arc<dyn DeskApi>>,
     pub statistics: Option<Arc<dyn Statistics>>,
@@ -65,12 +67,8 @@ impl Peers {
         role.with_deadlines()
     }
 
-    pub(crate) fn queueing(&mut self) -> Arc<dyn Queueing> {
-        let role = self.queueing.clone().unwrap_or_else(|| {
-            let (queueing, tasks) = RemoteQueueing::start_client(self.cluster());
-            self.client_tasks.push(tasks);
-            self.queueing.insert(queueing).clone()
-        });
+    pub(crate) fn queueing(&self) -> Arc<dyn Queueing> {
+        let role = self.queueing.clone().unwrap_or_else(|| self.cluster());
         role.with_deadlines()
     }
 

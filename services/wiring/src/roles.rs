@@ -48,7 +48,7 @@ impl Wiring {
         let deps = SessionsDeps {
             journal,
             bus: self.bus.clone(),
-            observers: self.conversation_observers(),
+            observers: self.peers.observers.take().unwrap_or_else(|| self.conversation_observers()),
             clock: self.clock.clone(),
         };
         let sessions = Arc::new(SessionsService::start(settings, shards, deps).await?);
@@ -105,7 +105,6 @@ impl Wiring {
         let deps = RoutingDeps {
             sessions: self.peers.sessions(),
             presence: self.peers.presence(),
-            queueing: self.peers.queueing(),
             sites: self.peers.sites(),
             bus: self.bus.clone(),
             owned_shards: self.first_shards(),

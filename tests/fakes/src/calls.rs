@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::future::{pending, ready};
 
 /// The calls that change a conversation or presence.
-const CHANGING_CALLS: [&str; 2] = ["submit_command", "propose_action"];
+const CHANGING_CALLS: [&str; 3] = ["submit_command", "apply_system_command", "propose_action"];
 
 #[derive(Debug, Clone)]
 pub enum Fault {

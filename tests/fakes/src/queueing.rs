@@ -6,18 +6,14 @@ use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
 use frontdesk_core::queue::{PriorityAndWeight, SiteQueues};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::queueing::{
-    QueueChange, QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, WaitingEntry,
-};
+use frontdesk_rpc::api::queueing::{QueueKey, QueuePosition, QueueView, Queueing};
 use frontdesk_rpc::api::routing::ConversationObserver;
 use parking_lot::Mutex;
 use std::sync::Arc;
-use tokio::sync::broadcast;
 
 pub struct FakeQueueing {
     calls: Arc<Calls>,
-    pub queues: Mutex<SiteQueues>,
-    changes: broadcast::Sender<QueueChange>,
+    queues: Mutex<SiteQueues>,
 }
 
 fn key_of(queue: &QueueId) -> QueueKey {
@@ -26,7 +22,7 @@ fn key_of(queue: &QueueId) -> QueueKey {
 
 impl FakeQueueing {
     pub(crate) fn new(calls: Arc<Calls>) -> Self {
-        Self { calls, queues: Mutex::default(), changes: broadcast::channel(256).0 }
+        Self { calls, queues: Mutex::default() }
     }
 }
 
@@ -36,31 +32,20 @@ impl ConversationObserver for FakeQueueing {
         &self,
         changed: Vec<Arc<ConversationSummary>>,
     ) -> Result<(), ApiError> {
-        let ordinary = PriorityAndWeight { priority_minutes: 0, weight: 1 };
         for summary in changed {
-            for queue in self.queues.lock().apply_summary(&summary, ordinary).changed_queues {
-                let _ = self.changes.send(QueueChange { queue: key_of(&queue) });
-            }
+            self.queues.lock().apply_summary(&summary, PriorityAndWeight::ORDINARY);
         }
+        Ok(())
+    }
+
+    async fn observe_gap(&self) -> Result<(), ApiError> {
         Ok(())
     }
 }
 
 #[async_trait]
 impl Queueing for FakeQueueing {
-    async fn list_waiting_conversations(
-        &self,
-        key: &QueueKey,
-        limit: u32,
-    ) -> Result<Vec<WaitingEntry>, ApiError> {
-        let list = || {
-            let queues = self.queues.lock();
-            Ok(queues.unoffered_conversations(&key.queue).take(limit as usize).cloned().collect())
-        };
-        self.calls.answer("queueing", "list_waiting_conversations", list).await
-    }
-
-    async fn list_active_queues(&self, _: Option<SiteId>) -> Result<Vec<QueueKey>, ApiError> {
+    async fn list_active_queues(&self) -> Result<Vec<QueueKey>, ApiError> {
         let list = || Ok(self.queues.lock().non_empty_queues().map(key_of).collect());
         self.calls.answer("queueing", "list_active_queues", list).await
     }
@@ -82,11 +67,5 @@ impl Queueing for FakeQueueing {
             opens_at: None,
         });
         self.calls.answer("queueing", "find_queue_position", || Ok(position)).await
-    }
-}
-
-impl QueueChangeSource for FakeQueueing {
-    fn subscribe_queue_changes(&self) -> broadcast::Receiver<QueueChange> {
-        self.changes.subscribe()
     }
 }

@@ -5,13 +5,13 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
-    CommandEnvelope, ConversationOpening, ConversationSummary, Event, TimerFilter, TimerPosition,
-    may_open_conversation,
+    Command, CommandEnvelope, ConversationOpening, ConversationSummary, Event, TimerFilter,
+    TimerPosition, may_open_conversation,
 };
 use frontdesk_core::conversation_record::RecordBuilder;
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, NodeId, Seq, SiteId, VisitorId};
-use frontdesk_core::principal::{Audience, Principal, UserRole};
+use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
 use frontdesk_proto::ApiError;
 use frontdesk_proto::convert::{encode_event, event_to_proto};
 use frontdesk_proto::v1::ServerFrame;
@@ -174,6 +174,18 @@ impl ConversationOwner for FakeSessions {
 
 #[async_trait]
 impl Sessions for FakeSessions {
+    async fn apply_system_command(
+        &self,
+        conversation: ConversationId,
+        command: &Command,
+    ) -> Result<ConversationSummary, ApiError> {
+        let apply = || {
+            self.apply_command(conversation, &Origin::System, command)?;
+            Ok(self.summary(conversation))
+        };
+        self.calls.answer("sessions", "apply_system_command", apply).await
+    }
+
     async fn read_conversation_summary(
         &self,
         id: ConversationId,

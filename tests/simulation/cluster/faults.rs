@@ -3,8 +3,8 @@
 
 use crate::cluster::engine::SimulatedFault::*;
 use crate::cluster::engine::{
-    GATEWAY_PROCESSES, SESSIONS_PROCESSES, SimulatedFault, SimulationPlan, all_possible_faults,
-    assert_all_seeds_pass, assert_all_seeds_pass_with,
+    FAULTS_END_MS, GATEWAY_PROCESSES, SESSIONS_PROCESSES, SimulatedFault, SimulationPlan,
+    all_possible_faults, assert_all_seeds_pass, assert_all_seeds_pass_with,
 };
 use std::ops::Range;
 
@@ -98,6 +98,23 @@ fn assignments_resume_after_leader_loss() {
         let slowest = result.slowest_acknowledgement_ms(DURING_FAULT);
         broken.extend(check_duration(3_500, slowest, "an acknowledgement"));
         broken
+    });
+}
+
+/// Pushes to `routing` are lost after the comparisons that follow its start, so only a reported gap
+/// can bring the visitors an agent before the run ends.
+#[test]
+fn visitors_are_assigned_although_pushes_are_lost() {
+    let plan = |seed| {
+        let arrivals_ms = FAULTS_END_MS - 1_000..FAULTS_END_MS - 200;
+        let plan = SimulationPlan { arrivals_ms, ..SimulationPlan::without_faults(seed) };
+        plan.with_fault(PushesLossy, FAULTS_END_MS - 1_000, 1_000)
+    };
+    assert_all_seeds_pass_with(plan, |result| {
+        let times = result.conversation_start_and_assignment_times();
+        let waits =
+            times.iter().map(|(started_at_ms, assigned_at_ms)| assigned_at_ms - started_at_ms);
+        check_duration(4_000, waits.max().unwrap_or(0), "an assignment")
     });
 }
 

@@ -69,7 +69,7 @@ fn p5_journal_rejects_outdated_owners() {
 /// forgotten. There are exactly as many slots as visitors.
 #[test]
 fn p6_conversations_have_one_agent_at_a_time() {
-    let mut faults = vec![CrashLeader, JournalDown];
+    let mut faults = vec![CrashLeader, JournalDown, PushesLossy];
     faults.extend(ROUTING_PROCESSES.map(Crash));
     faults.extend(ROUTING_PROCESSES.map(Freeze));
     faults.extend(QUEUEING_PROCESSES.map(Crash));

@@ -286,10 +286,10 @@ groups:
       - alert: FrontdeskQueueUpdatesLost
         expr: sum(increase(frontdesk_queueing_stale_conversations_total{ {{- $m -}} }[30m])) > 0
         severity: warning
-        summary: Ended chats were still in a queue
+        summary: The queues had missed changes of chats
         description: >-
-          The queues had missed the end of {{ $count }} chats, and have removed them now. Until then, visitors
-          behind them saw a position that was too high.
+          The queues had missed a change of {{ $count }} chats, and are corrected now. Until then, visitors
+          saw a wrong position.
   - name: frontdesk.courier
     rules:
       - alert: FrontdeskConnectionBroken

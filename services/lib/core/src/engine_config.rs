@@ -5,7 +5,7 @@
 
 use crate::ids::{CalendarId, QueueId, SiteId};
 use crate::opening_hours::OpeningHours;
-use crate::queue::UnservedPolicy;
+use crate::queue::{PriorityAndWeight, UnservedPolicy};
 use crate::queue_config::QueueConfig;
 use crate::queue_routes::{QueueClosing, QueueRoute, ReceptionPolicy};
 use crate::rules::{RuleEngine, SiteRules};
@@ -67,6 +67,14 @@ impl EngineConfig {
     }
 
     queue_lookups!();
+
+    /// The conversations of a queue that was deleted keep waiting, without a priority.
+    pub fn priority_and_weight_of_queue(&self, id: &QueueId) -> PriorityAndWeight {
+        self.find_queue(id).map_or(PriorityAndWeight::ORDINARY, |queue| PriorityAndWeight {
+            priority_minutes: queue.priority_minutes,
+            weight: queue.weight,
+        })
+    }
 
     /// Everything that a conversation of this site needs for its decisions.
     pub fn build_rule_engine(&self) -> RuleEngine {

@@ -46,4 +46,4 @@ pub use frontdesk_proto::ApiError;
 pub use local_roles::LocalRoles;
 pub use placement::{AcquireError, ShardHost, ShardOwnership, follow_placement};
 pub use private_file::write_file_durably;
-pub use remote::{RemoteConversationObserver, RemotePresence, RemoteQueueing};
+pub use remote::{RemoteConversationObserver, RemotePresence};

@@ -64,6 +64,7 @@ async fn late_alarm_raises_priority_and_long_wait_changes_queue() {
     let head = latest.head_seq;
     sleep_secs(30).await;
     assert_eq!(fixture.latest_summary(1).head_seq, head, "each alarm is raised only once");
+    report_gap(&queueing).await;
     let night = waiting_in(&queueing, "night").await;
     assert_eq!(night[0].extra_priority_minutes, 10);
 }

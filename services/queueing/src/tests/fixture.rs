@@ -11,7 +11,7 @@ use frontdesk_core::conversation::{
 use frontdesk_core::ids::{ConversationId, OfferId};
 use frontdesk_core::presence::{AgentProfile, PresenceAction};
 use frontdesk_core::principal::{Origin, Participant, UserRole};
-use frontdesk_core::queue::QueueLimits;
+use frontdesk_core::queue::{QueueLimits, WaitingConversation};
 use frontdesk_core::rules::{Rule, RuleEngine};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_fakes::{
@@ -20,14 +20,14 @@ use frontdesk_fakes::{
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ShardOwnership;
 use frontdesk_rpc::api::presence::Presence;
-use frontdesk_rpc::api::queueing::{QueueKey, QueuePosition, Queueing as _, WaitingEntry};
+use frontdesk_rpc::api::queueing::{QueueKey, QueuePosition, Queueing as _};
 use frontdesk_rpc::api::routing::ConversationObserver as _;
 use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::clock::Clock as _;
 use frontdesk_runtime::{Supervisor, tasks};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{broadcast, mpsc};
+use tokio::sync::{mpsc, oneshot};
 use uuid::Uuid;
 
 pub(super) use frontdesk_fakes::{
@@ -48,8 +48,30 @@ pub(super) async fn notify(queueing: &QueueingService, changed: impl Into<Vec<Su
     queueing.observe_changed_conversations(changed.into()).await.unwrap();
 }
 
-pub(super) async fn waiting_in(queueing: &QueueingService, queue: &str) -> Vec<WaitingEntry> {
-    queueing.list_waiting_conversations(&queue_key(queue), 10).await.unwrap()
+/// The conversations of a queue that have no open offer, in order.
+pub(super) async fn waiting_in(
+    queueing: &QueueingService,
+    queue: &str,
+) -> Vec<WaitingConversation> {
+    let queue = queue_id(queue);
+    let (reply, answer) = oneshot::channel();
+    let inspect = move |group: &SiteGroup| {
+        let site = group.sites.get(&demo_site());
+        let waiting =
+            site.map(|site| site.queues.unoffered_conversations(&queue).cloned().collect());
+        reply.send(waiting.unwrap_or_default()).unwrap();
+    };
+
+    let message = SiteGroupMessage::Inspect(Box::new(inspect));
+    let mailbox = queueing.groups.mailbox_of_site(&demo_site());
+    assert!(mailbox.try_send(Some(demo_site()), message).is_ok());
+    answer.await.unwrap()
+}
+
+/// Returns when the comparison that follows is over.
+pub(super) async fn report_gap(queueing: &QueueingService) {
+    queueing.observe_gap().await.unwrap();
+    sleep_secs(2).await;
 }
 
 pub(super) async fn position_of(queueing: &QueueingService, n: u128) -> QueuePosition {
@@ -106,7 +128,7 @@ impl QueueingFixture {
         owned_shards: ShardOwnership,
     ) -> mpsc::Sender<SiteGroupMessage> {
         let deps = QueueingDeps { owned_shards, ..self.queueing_deps() };
-        let group = SiteGroup::new(broadcast::channel(16).0, &deps);
+        let group = SiteGroup::new(&deps);
         let (mailbox, messages) = mpsc::channel(16);
         let no_requests = frontdesk_rpc::fair_channel(1).1;
         tasks::spawn("queueing.site_group", group.run_site_group(messages, no_requests));

@@ -8,7 +8,7 @@ use frontdesk_core::ids::{ConversationId, Epoch};
 use frontdesk_core::presence::AgentStatus::{Offline, Online};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::api::queueing::{QueueChangeSource as _, Queueing};
+use frontdesk_rpc::api::queueing::Queueing;
 use frontdesk_rpc::api::routing::ConversationObserver;
 use frontdesk_rpc::{ApiError, ShardHost as _, ShardOwnership};
 use frontdesk_runtime::Supervisor;
@@ -42,7 +42,7 @@ async fn queues_are_rebuilt_from_conversations() {
     assert_eq!(waiting_ids(&queueing).await, [conversation_id(2)]);
     let position = position_of(&queueing, 2).await;
     assert_eq!((position.position, position.has_agents_online), (2, false));
-    assert_eq!(queueing.list_active_queues(None).await.unwrap(), [queue_key("sales")]);
+    assert_eq!(queueing.list_active_queues().await.unwrap(), [queue_key("sales")]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -51,7 +51,7 @@ async fn requests_fail_until_queues_are_rebuilt() {
     fixture.roles.calls.inject("sessions", Fault::Unavailable);
     fixture.open_conversation(1, 10);
     let (queueing, _running) = start_and_wait(&fixture).await;
-    let early_reply = queueing.list_waiting_conversations(&queue_key("sales"), 10).await;
+    let early_reply = queueing.find_queue_position(&demo_site(), conversation_id(1)).await;
     assert!(matches!(early_reply, Err(ApiError::Unavailable { .. })));
     fixture.roles.calls.heal();
     sleep_secs(2).await;
@@ -96,16 +96,16 @@ async fn changed_positions_are_sent_once_a_second() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn queue_change_is_announced_once() {
+async fn late_and_repeated_pushes_change_nothing() {
     let fixture = QueueingFixture::new();
     let (queueing, _running) = start_and_wait(&fixture).await;
-    let mut changes = queueing.subscribe_queue_changes();
-    let opened = fixture.open_conversation(1, 10);
-    notify(&queueing, [opened.clone()]).await;
-    assert_eq!(changes.recv().await.unwrap().queue, queue_key("sales"));
-    notify(&queueing, [opened]).await;
-    let_tasks_run().await;
-    assert!(changes.try_recv().is_err());
+    let opened = [fixture.open_conversation(1, 10), fixture.open_conversation(2, 20)];
+    notify(&queueing, opened.clone()).await;
+    notify(&queueing, [fixture.resolve_conversation(1, 30)]).await;
+
+    notify(&queueing, opened).await;
+
+    assert_eq!(waiting_ids(&queueing).await, [conversation_id(2)]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -183,16 +183,27 @@ async fn late_update_does_not_bring_released_site_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn reconciler_finds_missed_changes() {
-    let fixture = QueueingFixture::new();
-    fixture.open_conversation(1, 10);
-    fixture.open_conversation(2, 20);
-    let (queueing, _running) = start_and_wait(&fixture).await;
-    fixture.resolve_conversation(1, 30);
-    fixture.roles.sessions.lose_conversation(conversation_id(2));
-    fixture.open_conversation(3, 40);
-    sleep_secs(11).await;
-    assert_eq!(waiting_ids(&queueing).await, [conversation_id(3)]);
+async fn missed_changes_are_found_after_a_gap_and_otherwise_by_the_audit() {
+    for is_gap_reported in [true, false] {
+        let fixture = QueueingFixture::new();
+        fixture.open_conversation(1, 10);
+        fixture.open_conversation(2, 20);
+        let (queueing, _running) = start_and_wait(&fixture).await;
+        sleep_secs(15).await;
+
+        fixture.resolve_conversation(1, 30);
+        fixture.roles.sessions.lose_conversation(conversation_id(2));
+        fixture.open_conversation(3, 40);
+        sleep_secs(30).await;
+        assert_eq!(waiting_ids(&queueing).await, [conversation_id(1), conversation_id(2)]);
+
+        if is_gap_reported {
+            report_gap(&queueing).await;
+        } else {
+            sleep_secs(30).await;
+        }
+        assert_eq!(waiting_ids(&queueing).await, [conversation_id(3)]);
+    }
 }
 
 #[tokio::test(start_paused = true)]
@@ -236,7 +247,8 @@ async fn conversation_waits_again_when_the_journal_loses_its_assignment() {
     let (queueing, _running) = start_and_wait(&fixture).await;
     fixture.roles.sessions.lose_conversation(conversation_id(1));
     fixture.open_conversation(1, 0);
-    sleep_secs(120).await;
+    report_gap(&queueing).await;
+    sleep_secs(10).await;
     let waiting = waiting_in(&queueing, "sales").await;
     assert_eq!(waiting.len(), 1);
 }

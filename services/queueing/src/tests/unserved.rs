@@ -31,7 +31,7 @@ async fn maximum_wait_moves_conversation_to_other_queue() {
     sleep(Duration::from_millis(200)).await;
     assert_eq!(fixture.latest_summary(1).queue, queue_id("night"));
     // The queues were not notified, so the comparison must find the change.
-    sleep_secs(11).await;
+    report_gap(&queueing).await;
     let night = waiting_in(&queueing, "night").await;
     assert_eq!(night.len(), 1);
 }

@@ -1,19 +1,18 @@
 //! Starts the repair of conversations whose state contradicts that of their agents.
 
 use super::{RETRY_PAUSE, Router};
-use crate::agent_views::AgentUpdateEffect;
-use crate::operations::ConversationOperation;
+use crate::agent_views::{AgentUpdateEffect, has_active_reservation};
+use crate::operations::{ConversationOperation, RoutingTaskResult};
 use crate::reconcile::{self, Inconsistency, ReconcileData};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::{AgentView, ReservationState};
+use frontdesk_core::time::Millis;
 use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::paging::OpenConversationPager;
+use frontdesk_rpc::api::reconcile_schedule::{ReconcileCause, is_push_overdue};
 use frontdesk_telemetry::metric_catalog;
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
-use tokio::time::Instant;
-
-/// After a comparison the router pauses for this many times its duration, to limit the load.
-const RECONCILE_PAUSE_FACTOR: u32 = 5;
 
 impl Router {
     pub(super) fn repair_if_inconsistent(&mut self, conversation: ConversationId) {
@@ -49,8 +48,15 @@ impl Router {
         }
         let repair = ConversationOperation::Repair { site, agents_to_check };
         if self.operations.start_or_queue_operation(conversation, repair).is_err() {
-            self.conversations.schedule_check(conversation, self.saga.now() + RETRY_PAUSE);
+            self.check_again_later(conversation, RETRY_PAUSE);
         }
+    }
+
+    /// Continues work that could not be finished. That check knows only one agent who may hold
+    /// capacity, so a comparison follows too, and finds any others.
+    pub(super) fn check_again_later(&mut self, conversation: ConversationId, wait: Millis) {
+        self.conversations.schedule_check(conversation, self.saga.now() + wait);
+        self.reconciles.request_comparison(ReconcileCause::Doubt);
     }
 
     /// Returns everything that an offline agent has or is offered, so that others get it.
@@ -68,9 +74,23 @@ impl Router {
         }
     }
 
+    pub(super) fn start_comparison(&mut self) {
+        if self.reconciles.begin_comparison().needs_whole_list() {
+            self.pager = OpenConversationPager::default();
+        }
+        self.conversations.done_since_reconcile_start.clear();
+
+        let saga = self.saga.clone();
+        // A failed comparison must not advance the pass.
+        let pager = self.pager.clone();
+        let agents = self.agent_views.all_agents();
+        self.operations.spawn_read(
+            async move { reconcile::read_reconcile_data(&saga, pager, agents).await },
+            RoutingTaskResult::ReconcileDataRead,
+        );
+    }
+
     pub(super) fn handle_reconcile_data(&mut self, data: Result<ReconcileData, ApiError>) {
-        let duration =
-            self.reconcile_started_at.take().map_or(Duration::ZERO, |since| since.elapsed());
         let data = match data {
             Ok(data) => data,
             Err(e) => {
@@ -80,24 +100,61 @@ impl Router {
                     error = %e,
                     "failed to look for interrupted assignments, retrying"
                 );
-                self.next_reconcile = Instant::now() + RETRY_PAUSE.to_duration();
+                self.reconciles.retry_comparison();
                 return;
             }
         };
 
-        self.next_reconcile =
-            Instant::now() + self.reconcile_interval.max(duration * RECONCILE_PAUSE_FACTOR);
+        let cause = self.reconciles.finish_comparison(data.pager.has_ended_pass());
+        if !self.reconciles.is_takeover_pending() {
+            self.unlisted_shards.clear();
+        }
+
+        let done = std::mem::take(&mut self.conversations.done_since_reconcile_start);
+        let missed_changes = self.apply_listed_state(&data, &done);
+        let repairs = self.repair_inconsistencies(&data, &done);
+        self.repair_conversations_missing_from_list(&data);
+        self.pager = data.pager;
+
+        if cause == ReconcileCause::Audit {
+            metric_catalog::ROUTING_AUDIT_REPAIRS.increment((missed_changes + repairs) as u64);
+        }
+        if repairs > 0 {
+            // A repair may have to be repeated, for example while its agent is away.
+            self.reconciles.request_comparison(ReconcileCause::Doubt);
+        }
+        self.request_all_matching_rounds();
+    }
+
+    /// Returns the number of conversations whose push was lost.
+    fn apply_listed_state(
+        &mut self,
+        data: &ReconcileData,
+        done: &BTreeSet<ConversationId>,
+    ) -> usize {
         for agent in &data.agents {
             self.update_agent(agent.clone());
         }
 
-        let done = std::mem::take(&mut self.conversations.done_since_reconcile_start);
+        let now = self.saga.now();
+        let mut missed_changes = 0;
         for summary in data.open_conversations.iter().filter(|s| !done.contains(&s.id)) {
             self.conversations.forget_if_lost_by_journal(summary);
+            let is_missed = self.conversations.is_news(summary) && is_push_overdue(summary, now);
+            missed_changes += usize::from(is_missed && self.owns_site(&summary.site));
             self.apply_summary_and_notify_agents(summary);
         }
+        self.conversations.waiting.restart_waits_from_the_future(now);
+        missed_changes
+    }
 
-        let mut inconsistencies = reconcile::find_inconsistencies(&data, self.saga.now());
+    /// Returns the number of repairs.
+    fn repair_inconsistencies(
+        &mut self,
+        data: &ReconcileData,
+        done: &BTreeSet<ConversationId>,
+    ) -> usize {
+        let mut inconsistencies = reconcile::find_inconsistencies(data, self.saga.now());
         // Ignores conversations with a running operation, and contradictions that have disappeared
         // meanwhile.
         inconsistencies.retain(|conversation, inconsistency| {
@@ -106,20 +163,13 @@ impl Router {
                 && !self.operations.has_running_operation(*conversation)
                 && !self.is_inconsistency_resolved(*conversation, inconsistency)
         });
-        metric_catalog::ROUTING_INTERRUPTED_ASSIGNMENTS.increment(inconsistencies.len() as u64);
+        let repairs = inconsistencies.len();
+        metric_catalog::ROUTING_INTERRUPTED_ASSIGNMENTS.increment(repairs as u64);
 
         for (conversation, inconsistency) in inconsistencies {
             self.start_repair(conversation, inconsistency.site, inconsistency.agents_to_check);
         }
-        self.repair_conversations_missing_from_list(&data);
-        match &mut self.pager {
-            Some(pager) => *pager = data.pager,
-            None => self.reconcile_everything_now(),
-        }
-    }
-
-    pub(super) fn reconcile_everything_now(&mut self) {
-        (self.pager, self.next_reconcile) = (None, Instant::now());
+        repairs
     }
 
     /// Whether a contradiction has disappeared according to later notifications. The two sides are
@@ -164,11 +214,34 @@ impl Router {
     }
 
     pub(super) fn update_agent(&mut self, view: Arc<AgentView>) {
-        match self.agent_views.update_agent(view.clone()) {
-            AgentUpdateEffect::Outdated => return,
-            AgentUpdateEffect::Changed => {}
-            AgentUpdateEffect::WentOffline => self.repair_conversations_of_agent(&view),
+        let previous = self.agent_views.find_agent(&view.site, view.id).cloned();
+        match (self.agent_views.update_agent(view.clone()), previous) {
+            (AgentUpdateEffect::Outdated, _) => return,
+            (AgentUpdateEffect::WentOffline, _) => self.repair_conversations_of_agent(&view),
+            (AgentUpdateEffect::Changed, Some(previous)) => {
+                self.repair_lost_reservations(&previous, &view)
+            }
+            (AgentUpdateEffect::Changed, None) => {}
         }
-        self.matcher.mark_site_dirty(&view.site);
+        self.request_matching_round(&view.site);
+    }
+
+    /// Routing releases slots only after the chat has left its agent. If they go while the chat
+    /// stays, a late call of a former owner has released them, and the agent could get too many chats.
+    fn repair_lost_reservations(&mut self, previous: &AgentView, current: &AgentView) {
+        let is_lost = |conversation: &ConversationId| {
+            let routed = self.conversations.find_conversation(*conversation);
+            !has_active_reservation(current, *conversation)
+                && has_active_reservation(previous, *conversation)
+                && routed.is_some_and(|r| r.assigned_or_offered_agent() == Some(current.id))
+                && !self.operations.has_running_operation(*conversation)
+        };
+        let of_agent = self.conversations.conversation_ids_of_agent(current.id);
+        let lost: Vec<ConversationId> = of_agent.filter(is_lost).collect();
+
+        for conversation in lost {
+            self.repair_known_conversation(conversation, vec![]);
+            self.reconciles.request_comparison(ReconcileCause::Doubt);
+        }
     }
 }

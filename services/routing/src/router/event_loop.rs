@@ -2,13 +2,15 @@
 //! each to the part of the router that handles it.
 
 use super::{RETRY_PAUSE, Router, RouterMessage, STOP_TIMEOUT};
-use crate::operations::RoutingTaskResult;
+use crate::agent_notices;
+use crate::operations::{ConversationOperation, RoutingTaskResult};
 use crate::saga::SagaReport;
-use crate::{agent_notices, reconcile};
-use frontdesk_core::ids::ConversationId;
+use frontdesk_core::ids::{ConversationId, OfferId};
+use frontdesk_core::principal::Principal;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::FairReceiver;
 use frontdesk_rpc::api::presence::PresenceChange;
+use frontdesk_rpc::api::reconcile_schedule::ReconcileCause;
 use frontdesk_runtime::Pacer;
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch};
 use frontdesk_telemetry::metric_catalog;
@@ -18,21 +20,20 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
-/// A round reads the queues and ranks all agents, however few conversations wait.
+/// A round ranks all agents, however few conversations wait.
 const BUSY_ROUND_INTERVAL: Duration = Duration::from_millis(100);
 
-/// One conversation causes about ten rounds.
+/// One conversation causes two or three rounds.
 const ROUNDS_WITHOUT_PAUSE: u32 = 64;
 
 impl Router {
     pub(super) async fn run_until_stopped(
         &mut self,
         mailbox: &mut FairReceiver<RouterMessage>,
-        shard_changes: &mut mpsc::Receiver<RouterMessage>,
+        control: &mut mpsc::Receiver<RouterMessage>,
         stop: &CancellationToken,
     ) {
         let mut agent_changes = self.saga.deps().presence.subscribe_presence_changes();
-        let mut queue_changes = self.saga.deps().queueing.subscribe_queue_changes();
         let feed = self.saga.deps().sites.change_feed();
         let mut settings = ChangeWatch::new(feed, &[ChangeTopic::Settings]);
         let mut rounds = Pacer::with_free_turns(BUSY_ROUND_INTERVAL, ROUNDS_WITHOUT_PAUSE);
@@ -48,9 +49,8 @@ impl Router {
                     Some(message) => self.handle_router_message(message),
                     None => break,
                 },
-                Some(message) = shard_changes.recv() => self.handle_router_message(message),
+                Some(message) = control.recv() => self.handle_router_message(message),
                 change = agent_changes.recv() => if !self.handle_agent_change(change) { break },
-                change = queue_changes.recv() => if !self.handle_queue_change(change) { break },
                 changed = settings.changed_sites() => {
                     self.match_changed_sites(changed);
                     settings.confirm();
@@ -81,10 +81,19 @@ impl Router {
                     self.repair_if_inconsistent(summary.id);
                 }
             }
-            RouterMessage::ShardsAcquired => self.reconcile_everything_now(),
+            RouterMessage::ShardsAcquired(shards) => {
+                self.unlisted_shards.extend(shards);
+                self.reconciles.request_comparison(ReconcileCause::Takeover);
+            }
             RouterMessage::ShardsReleased => self.forget_released_sites(),
-            // On a rejection the caller has already been answered.
-            RouterMessage::StartOperation(conversation, operation) => {
+            RouterMessage::Gap => self.reconciles.request_comparison(ReconcileCause::Gap),
+            RouterMessage::StartOperation(conversation, mut operation) => {
+                if let ConversationOperation::Accept { principal, offer, is_known_offer, .. } =
+                    &mut *operation
+                {
+                    *is_known_offer = self.has_open_offer(principal, conversation, *offer);
+                }
+                // On a rejection the caller has already been answered.
                 let _ = self.operations.start_or_queue_operation(conversation, *operation);
             }
             RouterMessage::PushFrameToAgent { site, agent, frame } => {
@@ -96,12 +105,27 @@ impl Router {
         }
     }
 
+    /// False while an operation runs for the conversation, because that may end the offer.
+    fn has_open_offer(
+        &self,
+        agent: &Principal,
+        conversation: ConversationId,
+        offer: OfferId,
+    ) -> bool {
+        let routed = self.conversations.find_conversation(conversation);
+        let routed = routed.filter(|routed| routed.site == agent.site);
+        let open = routed.and_then(|routed| agent_notices::find_offer_in_phase(&routed.phase));
+        let open = open.filter(|open| open.id == offer && open.agent.id == agent.id);
+        open.is_some_and(|open| !open.has_expired(self.saga.now()))
+            && !self.operations.has_running_operation(conversation)
+    }
+
     /// Returns false when presence has stopped.
     fn handle_agent_change(&mut self, change: Result<PresenceChange, RecvError>) -> bool {
         match change {
             Ok(change) => self.update_agent(change.agent),
             // The reconciler reads all agents again.
-            Err(RecvError::Lagged(_)) => self.reconcile_everything_now(),
+            Err(RecvError::Lagged(_)) => self.reconciles.request_comparison(ReconcileCause::Gap),
             Err(RecvError::Closed) => return false,
         }
         true
@@ -113,16 +137,13 @@ impl Router {
                 self.handle_operation_report(conversation, *report)
             }
             RoutingTaskResult::OperationPanicked(conversation) => {
-                self.conversations.schedule_check(conversation, self.saga.now() + RETRY_PAUSE);
+                self.check_again_later(conversation, RETRY_PAUSE);
                 self.operations.finish_and_start_next_operation(conversation);
             }
-            RoutingTaskResult::MatchingInputRead(site, input) => {
+            RoutingTaskResult::SiteConfigRead(site, config) => {
                 self.quarantine.begin_work(site.clone());
-                self.plan_and_start_offers(&site, input);
+                self.plan_and_start_offers(&site, config);
                 self.quarantine.end_work();
-            }
-            RoutingTaskResult::ActiveQueuesListed(queues) => {
-                self.request_rounds_of_listed_queues(queues)
             }
             RoutingTaskResult::ReconcileDataRead(data) => self.handle_reconcile_data(data),
         }
@@ -132,7 +153,6 @@ impl Router {
         let now = self.saga.now();
         if let Some(summary) = &report.latest_summary {
             self.apply_summary_and_notify_agents(summary);
-            self.matcher.mark_site_dirty(&summary.site);
         }
         if let Some(held) = report.held_capacity {
             self.conversations.set_held_capacity(conversation, held);
@@ -151,14 +171,17 @@ impl Router {
         match report.check_again_in {
             Some(wait) => {
                 metric_catalog::ROUTING_POSTPONED_STEPS.increment(1);
-                self.conversations.schedule_check(conversation, now + wait);
+                self.check_again_later(conversation, wait);
             }
             None if is_at_rest => self.repair_if_inconsistent(conversation),
             None => {}
         }
 
-        if let Some(routed) = self.conversations.find_conversation(conversation) {
-            self.matcher.mark_site_dirty(&routed.site);
+        // The conversation may be offered again, or the slots that it was about to take are free.
+        let routed = self.conversations.find_conversation(conversation);
+        let site = routed.map(|routed| routed.site.clone());
+        if let Some(site) = site.or(report.latest_summary.map(|summary| summary.site.clone())) {
+            self.request_matching_round(&site);
         }
     }
 
@@ -167,21 +190,18 @@ impl Router {
         if std::mem::replace(&mut self.last_turn_at, now).is_far_ahead_of(now) {
             self.conversations.end_all_waits(now);
             self.matcher.mark_due_sites_dirty(Timestamp::from_millis(u64::MAX));
-            self.list_queues_at = Some(now);
+            self.request_all_matching_rounds();
         }
     }
 
     fn next_wake_time(&self) -> Instant {
-        let due_times = [
-            self.conversations.next_check_time(),
-            self.matcher.next_matching_round_time(),
-            self.list_queues_at,
-        ];
+        let due_times =
+            [self.conversations.next_check_time(), self.matcher.next_matching_round_time()];
         let now = self.saga.now();
         let wait = |due: Timestamp| Instant::now() + due.since(now).to_duration();
         let due = due_times.into_iter().flatten().min().map(wait);
-        let reconcile = self.reconcile_started_at.is_none().then_some(self.next_reconcile);
-        let latest = Instant::now() + self.reconcile_interval;
+        let reconcile = (!self.reconciles.is_running()).then(|| self.reconciles.next_start());
+        let latest = Instant::now() + self.audit_interval;
         due.into_iter().chain(reconcile).min().unwrap_or(latest)
     }
 
@@ -192,20 +212,8 @@ impl Router {
         }
 
         self.matcher.mark_due_sites_dirty(now);
-        if self.list_queues_at.is_some_and(|at| at <= now) {
-            self.start_listing_queues();
-        }
-        if self.reconcile_started_at.is_none() && self.next_reconcile <= Instant::now() {
-            self.reconcile_started_at = Some(Instant::now());
-            let saga = self.saga.clone();
-            let agents = self.agent_views.all_agents();
-            self.conversations.done_since_reconcile_start.clear();
-            let pager = self.pager.get_or_insert_default().clone();
-            self.operations.spawn_read(
-                async move { reconcile::read_reconcile_data(&saga, pager, agents).await },
-                RoutingTaskResult::ReconcileDataRead,
-            );
-            self.start_listing_queues();
+        if !self.reconciles.is_running() && self.reconciles.next_start() <= Instant::now() {
+            self.start_comparison();
         }
     }
 }

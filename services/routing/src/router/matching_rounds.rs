@@ -2,94 +2,76 @@
 //! round plans.
 
 use super::{RETRY_PAUSE, Router};
-use crate::matching_input::{self, MatchingInput};
 use crate::operations::{ConversationOperation, RoutingTaskResult};
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::queueing::{QueueChange, QueueKey};
-use tokio::sync::broadcast::error::RecvError;
+use frontdesk_runtime::changes::ChangedSites;
+use std::sync::Arc;
 
 impl Router {
-    /// Returns false when queueing has stopped.
-    pub(super) fn handle_queue_change(&mut self, change: Result<QueueChange, RecvError>) -> bool {
-        match change {
-            Ok(change) => self.matcher.mark_site_dirty(&change.queue.site),
-            Err(RecvError::Lagged(_)) => self.start_listing_queues(),
-            Err(RecvError::Closed) => return false,
-        }
-        true
-    }
-
-    pub(super) fn start_listing_queues(&mut self) {
-        let saga = self.saga.clone();
-        self.list_queues_at = None;
-        self.operations.spawn_read(
-            async move { matching_input::list_active_queues(&saga, None).await },
-            RoutingTaskResult::ActiveQueuesListed,
-        );
-    }
-
-    pub(super) fn request_rounds_of_listed_queues(
-        &mut self,
-        queues: Result<Vec<QueueKey>, ApiError>,
-    ) {
-        match queues {
-            Ok(queues) => queues.iter().for_each(|queue| self.matcher.mark_site_dirty(&queue.site)),
-            Err(e) => {
-                tracing::debug!(error = %e, "failed to list queues, retrying");
-                self.list_queues_at = Some(self.saga.now() + RETRY_PAUSE);
+    /// New rules may allow an offer. Each round reads the settings itself.
+    pub(super) fn match_changed_sites(&mut self, changed: ChangedSites) {
+        match changed {
+            ChangedSites::All => self.request_all_matching_rounds(),
+            ChangedSites::Only(sites) => {
+                sites.iter().for_each(|site| self.request_matching_round(site))
             }
         }
     }
 
     pub(super) fn start_matching_rounds(&mut self) {
         for site in self.matcher.take_dirty_sites(&self.operations) {
-            if !self.owns_site(&site) || self.quarantine.is_set_aside(&site) {
+            if self.quarantine.is_set_aside(&site) {
+                self.matcher.finish_round_preparation(&site);
+                self.matcher.schedule_matching_round(&site, self.saga.now() + RETRY_PAUSE);
+                continue;
+            }
+            if !self.may_make_offers(&site) {
                 self.matcher.finish_round_preparation(&site);
                 continue;
             }
-            let Some(max_per_queue) = self.matcher.conversations_to_read_per_queue(
-                &site,
-                &self.agent_views,
-                &self.operations,
-            ) else {
-                self.matcher.finish_round_preparation(&site);
-                continue;
-            };
 
+            // The settings nearly always come from this process's cache, but the router must not
+            // wait if they do not.
             let saga = self.saga.clone();
             let read_site = site.clone();
             self.operations.spawn_read(
-                async move {
-                    matching_input::read_matching_input(&saga, &read_site, max_per_queue).await
-                },
-                move |input| RoutingTaskResult::MatchingInputRead(site.clone(), input),
+                async move { saga.fetch_site_config(&read_site).await },
+                move |config| RoutingTaskResult::SiteConfigRead(site.clone(), config),
             );
         }
+    }
+
+    /// Each change that makes this true also requests a round.
+    fn may_make_offers(&self, site: &SiteId) -> bool {
+        self.owns_site(site)
+            && !self.unlisted_shards.contains(&ShardId::of_site(site))
+            && self.conversations.waiting.has_waiting_conversations(site)
+            && self.agent_views.agents_of_site(site).any(|view| view.free_slots() > 0)
     }
 
     pub(super) fn plan_and_start_offers(
         &mut self,
         site: &SiteId,
-        input: Result<MatchingInput, ApiError>,
+        config: Result<Arc<EngineConfig>, ApiError>,
     ) {
         let now = self.saga.now();
         self.matcher.finish_round_preparation(site);
-        let input = match input {
-            Ok(input) => input,
+        let config = match config {
+            Ok(config) => config,
+            // The site was deleted.
+            Err(ApiError::NotFound(_)) => return,
             Err(e) => {
-                tracing::debug!(
-                    %site,
-                    error = %e,
-                    "failed to read waiting conversations, retrying"
-                );
+                tracing::debug!(%site, error = %e, "failed to read the site's settings, retrying");
                 self.matcher.schedule_matching_round(site, now + RETRY_PAUSE);
                 return;
             }
         };
 
         let (plans, has_more) = self.matcher.plan_offers(
-            &input,
+            &config,
             &self.agent_views,
             &mut self.conversations,
             &self.operations,

@@ -21,11 +21,11 @@ use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::api::paging::OpenConversationPager;
+use frontdesk_rpc::api::reconcile_schedule::ReconcileSchedule;
 use frontdesk_runtime::Quarantine;
-use frontdesk_runtime::changes::ChangedSites;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
 
 /// Messages of one site that may wait for the router. Each takes some microseconds.
 pub(crate) const MAILBOX_CAPACITY: usize = 1_024;
@@ -39,9 +39,11 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(8);
 pub(crate) enum RouterMessage {
     UpdateConversations(Vec<Arc<ConversationSummary>>),
     /// This node owns more shards. All their data must be read at once.
-    ShardsAcquired,
+    ShardsAcquired(Vec<ShardId>),
     /// This node owns fewer shards.
     ShardsReleased,
+    /// Changes of conversations may have been lost.
+    Gap,
     StartOperation(ConversationId, Box<ConversationOperation>),
     /// Sends a frame to all connections of an agent.
     PushFrameToAgent {
@@ -59,45 +61,45 @@ pub(crate) struct Router {
     pub(crate) conversations: RoutedConversations,
     pub(crate) matcher: SiteAgentMatcher,
     operations: OperationRunner,
-    reconcile_interval: Duration,
-    next_reconcile: Instant,
-    /// `None` if the next comparison must read everything.
-    pager: Option<OpenConversationPager>,
-    /// Start of the running comparison, if there is one.
-    reconcile_started_at: Option<Instant>,
-    /// When to read the list of all queues again.
-    list_queues_at: Option<Timestamp>,
+    audit_interval: Duration,
+    reconciles: ReconcileSchedule,
+    pager: OpenConversationPager,
+    /// Their sites get no offers until their conversations are listed. Otherwise a new chat would
+    /// overtake those that waited before the takeover.
+    unlisted_shards: BTreeSet<ShardId>,
     last_turn_at: Timestamp,
     /// Sites whose matching panics.
     pub(crate) quarantine: Quarantine<SiteId>,
 }
 
 impl Router {
-    pub(crate) fn new(deps: RoutingDeps, reconcile_interval: Duration) -> Self {
+    pub(crate) fn new(deps: RoutingDeps, audit_interval: Duration) -> Self {
         let saga = SagaRunner::new(deps);
         Self {
             agent_views: AgentViews::default(),
             conversations: RoutedConversations::default(),
             matcher: SiteAgentMatcher::default(),
             operations: OperationRunner::new(saga.clone()),
-            reconcile_interval,
-            next_reconcile: Instant::now(),
-            pager: None,
-            reconcile_started_at: None,
-            list_queues_at: None,
+            audit_interval,
+            reconciles: ReconcileSchedule::new(audit_interval),
+            pager: OpenConversationPager::default(),
+            unlisted_shards: ShardId::all().collect(),
             last_turn_at: saga.now(),
             quarantine: Quarantine::default(),
             saga,
         }
     }
 
-    /// New rules may allow an offer. Each round reads the settings itself.
-    fn match_changed_sites(&mut self, changed: ChangedSites) {
-        match changed {
-            ChangedSites::All => self.list_queues_at = Some(self.saga.now()),
-            ChangedSites::Only(sites) => {
-                sites.iter().for_each(|site| self.matcher.mark_site_dirty(site))
-            }
+    /// A site in which nobody waits needs no round, so the changes of its agents cost no more.
+    fn request_matching_round(&mut self, site: &SiteId) {
+        if self.conversations.waiting.has_waiting_conversations(site) {
+            self.matcher.mark_site_dirty(site);
+        }
+    }
+
+    fn request_all_matching_rounds(&mut self) {
+        for site in self.conversations.waiting.sites_with_waiting_conversations() {
+            self.matcher.mark_site_dirty(site);
         }
     }
 
@@ -119,9 +121,16 @@ impl Router {
         if !self.owns_site(&summary.site) {
             return;
         }
+
+        let was_waiting = self.conversations.waiting.is_waiting(summary.id);
         let bus = self.saga.deps().bus.as_ref();
         for notice in self.conversations.apply_summary(summary, self.saga.now()) {
             agent_notices::publish_notice(bus, &self.agent_views, notice);
+        }
+
+        // A chat that leaves its queue may have kept slots from the lighter ones behind it.
+        if was_waiting || self.conversations.waiting.is_waiting(summary.id) {
+            self.request_matching_round(&summary.site);
         }
     }
 }

@@ -19,11 +19,11 @@ struct RouterTask {
 pub(crate) fn start_router(
     router: Router,
     mailbox: FairReceiver<RouterMessage>,
-    shard_changes: mpsc::Receiver<RouterMessage>,
+    control: mpsc::Receiver<RouterMessage>,
 ) -> Supervisor {
     // The router ends its own wait earlier, and logs that.
     let tasks = Supervisor::with_grace(STOP_TIMEOUT * 2);
-    let mailboxes = Some((mailbox, shard_changes));
+    let mailboxes = Some((mailbox, control));
     tasks.spawn_restarting(
         "routing.router",
         RouterTask { router, mailboxes, stop: tasks.stop_token() },
@@ -33,10 +33,10 @@ pub(crate) fn start_router(
 
 impl Restartable for RouterTask {
     async fn run(&mut self) {
-        let Some((mailbox, shard_changes)) = &mut self.mailboxes else { return };
+        let Some((mailbox, control)) = &mut self.mailboxes else { return };
         let deps = self.router.saga.deps().clone();
         let reports = report_set_aside_sites(&deps, self.router.quarantine.list_set_aside());
-        tokio::join!(self.router.run_until_stopped(mailbox, shard_changes, &self.stop), reports);
+        tokio::join!(self.router.run_until_stopped(mailbox, control, &self.stop), reports);
 
         if self.stop.is_cancelled() {
             // Dropping them rejects the waiting requests.
@@ -48,7 +48,7 @@ impl Restartable for RouterTask {
     fn recover(&mut self) -> Blame {
         let quarantine = std::mem::take(&mut self.router.quarantine);
         let deps = self.router.saga.deps().clone();
-        self.router = Router { quarantine, ..Router::new(deps, self.router.reconcile_interval) };
+        self.router = Router { quarantine, ..Router::new(deps, self.router.audit_interval) };
         self.router.quarantine.blame_panic()
     }
 }

@@ -42,7 +42,7 @@ impl SagaRunner {
         let is_live = summary.phase.is_live();
         let command = Command::Assign { request: Box::new(request), has_reservation: is_live };
         if !is_live {
-            let answer = self.submit_command(conversation, command).await;
+            let answer = self.apply_command(conversation, command).await;
             return (SagaReport::default(), answer.map(drop));
         }
         if let Err(e) = self.reserve_assignee_capacity(&summary, agent).await {
@@ -92,36 +92,32 @@ impl SagaRunner {
     ) -> ReportAndAnswer {
         let site = previous.site.clone();
         let conversation = previous.id;
-        let submitted = self.submit_command(conversation, command).await;
-        let answer = submitted.map(|_| ());
+        let (summary, answer) = self.apply_command_or_read(conversation, command).await;
+        let held = HeldCapacity { agent, slots: 0 };
+        let Some(summary) = summary else {
+            return (SagaReport::new_unfinished().holding(held), answer);
+        };
 
         // The offer may have been made to the assignee.
         let former_agent =
             previous.assigned_or_offered_agent().filter(|former_agent| *former_agent != agent);
-        let mut agents_to_check: Vec<AgentId> = former_agent.into_iter().chain([agent]).collect();
-        let Ok(summary) = self.read_summary(conversation).await else {
-            let held = Some(Some(HeldCapacity { agent, slots: 0 }));
-            return (SagaReport { held_capacity: held, ..SagaReport::new_unfinished() }, answer);
-        };
+        let agents_to_check: Vec<AgentId> = former_agent.into_iter().chain([agent]).collect();
         if !is_assigned_to(&summary, agent) {
             return (self.repair_conversation(conversation, site, agents_to_check).await, answer);
         }
 
         metric_catalog::ROUTING_TAKEN_OVER.increment(1);
-        if let Some(former_agent) = former_agent {
-            match self.release_former_agent_capacity(&previous, former_agent).await {
-                // Already released. A second release would end the wrap-up time.
-                Ok(()) => agents_to_check = vec![agent],
-                Err(e) => {
-                    tracing::debug!(
-                        %conversation,
-                        error = %e,
-                        "failed to release former agent's capacity, retrying"
-                    );
-                }
-            }
+        if let Some(former_agent) = former_agent
+            && let Err(e) = self.release_former_agent_capacity(&previous, former_agent).await
+        {
+            tracing::debug!(
+                %conversation,
+                error = %e,
+                "failed to release former agent's capacity, retrying"
+            );
+            return (self.repair_conversation(conversation, site, agents_to_check).await, Ok(()));
         }
-        (self.repair_conversation(conversation, site, agents_to_check).await, Ok(()))
+        (report_with_summary(summary).holding(held), Ok(()))
     }
 
     /// Releases the former agent's capacity. An agent who had the conversation gets the queue's

@@ -32,9 +32,11 @@
 //! conversation is live. A conversation that has turned live in the meantime rejects a command that
 //! comes without a reservation.
 //!
-//! Only one saga runs for a conversation at a time, and it reports its findings at the end. It must
-//! read the conversation again before it releases capacity, and must not release that of the agent
-//! named there.
+//! Only one saga runs for a conversation at a time, and it reports its findings at the end. Each
+//! command returns the conversation, so a saga reads it only after a command has failed, and before
+//! it releases capacity. A pushed summary is not enough for a release. It may have waited while this
+//! process was frozen, and the next owner may have given the chat to the same agent again. A saga
+//! must never release the capacity of the agent whom the conversation names.
 
 mod assign;
 mod offer;
@@ -47,11 +49,10 @@ use crate::calls;
 use crate::deps::RoutingDeps;
 use crate::routed_conversations::HeldCapacity;
 use frontdesk_core::agent_matching::MatchingRules;
-use frontdesk_core::conversation::{Command, CommandEnvelope, CommandOutcome, ConversationSummary};
+use frontdesk_core::conversation::{Command, ConversationSummary};
 use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::presence::{AgentQueueLimit, AgentView};
-use frontdesk_core::principal::Origin;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::presence::ReserveRequest;
@@ -137,16 +138,27 @@ impl SagaRunner {
         calls::call_with_retries("sessions.summary", call).await.map(Arc::new)
     }
 
-    async fn submit_command(
+    /// Returns the conversation after the command.
+    async fn apply_command(
         &self,
         conversation: ConversationId,
         command: Command,
-    ) -> Result<CommandOutcome, ApiError> {
-        let envelope = CommandEnvelope { conversation, origin: Origin::System, command };
-        calls::call_with_retries("sessions.submit", || {
-            self.deps.sessions.submit_command(envelope.clone())
-        })
-        .await
+    ) -> Result<Arc<ConversationSummary>, ApiError> {
+        let call = || self.deps.sessions.apply_system_command(conversation, &command);
+        calls::call_with_retries("sessions.submit", call).await.map(Arc::new)
+    }
+
+    /// Like `apply_command`, but reads the conversation after a failure, because the command may
+    /// still have taken effect. The conversation is `None` if that fails too.
+    async fn apply_command_or_read(
+        &self,
+        conversation: ConversationId,
+        command: Command,
+    ) -> (Option<Arc<ConversationSummary>>, Result<(), ApiError>) {
+        match self.apply_command(conversation, command).await {
+            Ok(summary) => (Some(summary), Ok(())),
+            Err(error) => (self.read_summary(conversation).await.ok(), Err(error)),
+        }
     }
 
     async fn reserve_slots(&self, request: ReserveRequest) -> Result<(), ApiError> {

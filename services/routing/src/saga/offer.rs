@@ -80,8 +80,8 @@ impl SagaRunner {
 
         let offer = OfferId::from_uuid(Uuid::now_v7());
         let command = Command::Offer { offer, agent: plan.participant.clone(), expires_at };
-        let submitted = self.submit_command(plan.conversation, command).await;
-        let Ok(summary) = self.read_summary(plan.conversation).await else {
+        let (summary, submitted) = self.apply_command_or_read(plan.conversation, command).await;
+        let Some(summary) = summary else {
             metrics::count_offer_result(OfferResult::Unknown);
             return SagaReport::new_unfinished().holding(plan.held_capacity);
         };
@@ -89,10 +89,14 @@ impl SagaRunner {
             metrics::count_offer_result(OfferResult::Made);
             if plan.acceptance == AcceptanceMode::Auto {
                 // If this is interrupted, the offer stays open like any other.
-                return self
-                    .confirm_reservation_and_assign(summary, plan.held_capacity.agent, offer)
-                    .await
-                    .0;
+                let agent = plan.held_capacity.agent;
+                let accepting = self.confirm_reservation_and_assign(
+                    &plan.site,
+                    plan.conversation,
+                    agent,
+                    offer,
+                );
+                return accepting.await.0;
             }
             return report_with_summary(summary).holding(plan.held_capacity);
         }

@@ -6,7 +6,7 @@ use crate::routed_conversations::HeldCapacity;
 use frontdesk_core::conversation::{
     Command, ConversationPhase, ConversationSummary, MAX_REASON_BYTES, Offer, OfferOutcome,
 };
-use frontdesk_core::ids::{AgentId, ConversationId, OfferId};
+use frontdesk_core::ids::{AgentId, ConversationId, OfferId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
@@ -31,7 +31,14 @@ impl SagaRunner {
         principal: &Principal,
         conversation: ConversationId,
         offer: OfferId,
+        is_known_offer: bool,
     ) -> ReportAndAnswer {
+        let site = &principal.site;
+        // The router's knowledge may be outdated, but presence and the conversation check each step.
+        if is_known_offer && let Some(agent) = principal.agent_id() {
+            return self.confirm_reservation_and_assign(site, conversation, agent, offer).await;
+        }
+
         let (summary, agent, offer_state) =
             match self.read_offer_state(principal, conversation, offer).await {
                 Ok(found) => found,
@@ -40,7 +47,7 @@ impl SagaRunner {
         match offer_state {
             AgentOfferState::Accepted => (report_with_summary(summary), Ok(())),
             AgentOfferState::Open(open) if self.now() < open.expires_at => {
-                self.confirm_reservation_and_assign(summary, agent, offer).await
+                self.confirm_reservation_and_assign(site, conversation, agent, offer).await
             }
             _ => (report_with_summary(summary), Err(offer_ended_error())),
         }
@@ -49,28 +56,28 @@ impl SagaRunner {
     /// Confirms the reservation for an open offer, then assigns the conversation.
     pub(super) async fn confirm_reservation_and_assign(
         &self,
-        summary: Arc<ConversationSummary>,
+        site: &SiteId,
+        conversation: ConversationId,
         agent: AgentId,
         offer: OfferId,
     ) -> ReportAndAnswer {
-        match self.confirm_reservation(&summary.site, agent, summary.id).await {
-            Ok(()) => self.assign_to_agent(summary, agent, offer).await,
+        match self.confirm_reservation(site, agent, conversation).await {
+            Ok(()) => self.assign_to_agent(conversation, agent, offer).await,
             Err(e) if e.is_retryable() => (SagaReport::new_unfinished(), Err(e)),
-            Err(_) => self.withdraw_offer(summary, agent, offer).await,
+            Err(_) => self.withdraw_offer(conversation, agent, offer).await,
         }
     }
 
     async fn assign_to_agent(
         &self,
-        previous: Arc<ConversationSummary>,
+        conversation: ConversationId,
         agent: AgentId,
         offer: OfferId,
     ) -> ReportAndAnswer {
-        let conversation = previous.id;
         let accept = Command::Accept { offer, agent };
-        let answer = self.submit_command(conversation, accept).await.map(drop);
+        let (summary, answer) = self.apply_command_or_read(conversation, accept).await;
         let held = HeldCapacity { agent, slots: 0 };
-        let Ok(summary) = self.read_summary(conversation).await else {
+        let Some(summary) = summary else {
             let report = SagaReport::new_unfinished().holding(held);
             return (report, answer);
         };
@@ -90,7 +97,7 @@ impl SagaRunner {
             // The conversation was assigned and is already resolved, or changed before it could be
             // assigned.
             _ => (
-                self.repair_conversation(conversation, previous.site.clone(), vec![agent]).await,
+                self.repair_conversation(conversation, summary.site.clone(), vec![agent]).await,
                 answer,
             ),
         }
@@ -99,11 +106,11 @@ impl SagaRunner {
     /// Withdraws the offer, because the reservation has expired and there is no capacity left.
     async fn withdraw_offer(
         &self,
-        previous: Arc<ConversationSummary>,
+        conversation: ConversationId,
         agent: AgentId,
         offer: OfferId,
     ) -> ReportAndAnswer {
-        let ended = self.end_offer(&previous, agent, offer, OfferOutcome::Withdrawn, "").await;
+        let ended = self.end_offer(conversation, agent, offer, OfferOutcome::Withdrawn, "").await;
         let report = ended.unwrap_or_else(|_| SagaReport::new_unfinished());
         metrics::count_offer_result(OfferResult::NoCapacity);
         (report, Err(ApiError::InvalidState("the agent has too few free slots".into())))
@@ -135,7 +142,10 @@ impl SagaRunner {
             }
             AgentOfferState::Open(_) => {
                 metrics::count_offer_result(OfferResult::Declined);
-                match self.end_offer(&summary, agent, offer, OfferOutcome::Declined, reason).await {
+                match self
+                    .end_offer(conversation, agent, offer, OfferOutcome::Declined, reason)
+                    .await
+                {
                     Ok(report) => (report, Ok(())),
                     Err(e) => (SagaReport::new_unfinished(), Err(e)),
                 }
@@ -144,17 +154,16 @@ impl SagaRunner {
     }
 
     /// Ends an offer. Then releases the capacity, unless the conversation still names the agent.
-    pub(super) async fn end_offer(
+    async fn end_offer(
         &self,
-        previous: &ConversationSummary,
+        conversation: ConversationId,
         agent: AgentId,
         offer: OfferId,
         outcome: OfferOutcome,
         reason: &str,
     ) -> Result<SagaReport, ApiError> {
         let command = Command::EndOffer { offer, outcome, reason: reason.into() };
-        self.submit_command(previous.id, command).await?;
-        let summary = self.read_summary(previous.id).await?;
+        let summary = self.apply_command(conversation, command).await?;
         let held = HeldCapacity { agent, slots: 0 };
         if summary.assigned_or_offered_agent() == Some(agent) {
             return Ok(report_with_summary(summary).holding(held));

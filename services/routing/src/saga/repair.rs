@@ -17,14 +17,13 @@ use std::sync::Arc;
 const CONFIRM_TIMEOUT: Millis = Millis::from_secs(10);
 
 /// How checking the agent has changed the conversation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum AgentRepairResult {
     /// Not at all.
     Unchanged,
     /// The agent does not have the conversation any more.
-    AgentRemoved,
+    AgentRemoved(Arc<ConversationSummary>),
     /// The agent did not answer the offer in time.
-    OfferMissed,
+    OfferMissed(Arc<ConversationSummary>),
 }
 
 impl SagaRunner {
@@ -72,26 +71,25 @@ impl SagaRunner {
         let mut missed_by = None;
         if let Some(agent) = summary.assigned_or_offered_agent() {
             agents_to_check.push(agent);
-            let check_result = self.repair_agent_assignment(&summary, agent).await?;
-            if check_result != AgentRepairResult::Unchanged {
-                summary = self.read_summary(conversation).await?;
+            match self.repair_agent_assignment(&summary, agent).await? {
+                AgentRepairResult::Unchanged => {}
+                AgentRepairResult::AgentRemoved(changed) => summary = changed,
+                AgentRepairResult::OfferMissed(changed) => {
+                    summary = changed;
+                    missed_by = Some(agent);
+                }
             }
-            missed_by = Some(agent).filter(|_| check_result == AgentRepairResult::OfferMissed);
         }
-        if self.remove_offline_guests(&summary, &agents_to_check).await? {
-            summary = self.read_summary(conversation).await?;
-        }
+        let summary = self.remove_offline_guests(summary, &agents_to_check).await?;
 
         let wrap_up = self.wrap_up_time_after_resolve(&summary).await?;
         let holder = summary.assigned_or_offered_agent();
         for agent in agents_to_check.into_iter().filter(|agent| Some(*agent) != holder) {
-            let away_after = match missed_by == Some(agent) {
-                // Without the configuration the miss is not counted, but the capacity is still
-                // released.
-                true => {
-                    self.fetch_site_config(site).await.ok().and_then(|site| site.away_after_missed)
-                }
-                false => None,
+            // Without the configuration the miss is not counted, but the capacity is still released.
+            let away_after = if missed_by == Some(agent) {
+                self.fetch_site_config(site).await.ok().and_then(|site| site.away_after_missed)
+            } else {
+                None
             };
             match away_after {
                 Some(limit) => {
@@ -118,8 +116,7 @@ impl SagaRunner {
         let view =
             calls::call_with_retries("presence.agent", || presence.find_agent(site, agent)).await?;
         let Some(view) = view.filter(|view| view.status != AgentStatus::Offline) else {
-            self.unassign_agent(summary, agent).await?;
-            return Ok(AgentRepairResult::AgentRemoved);
+            return self.unassign_agent(summary, agent).await;
         };
 
         match &summary.phase {
@@ -129,8 +126,7 @@ impl SagaRunner {
                 let outcome = OfferOutcome::Expired;
                 let reason = Arc::from("");
                 let command = Command::EndOffer { offer, outcome, reason };
-                self.submit_command(conversation, command).await?;
-                Ok(AgentRepairResult::OfferMissed)
+                self.apply_command(conversation, command).await.map(AgentRepairResult::OfferMissed)
             }
             ConversationPhase::Assigned { .. } if !has_active_reservation(&view, conversation) => {
                 self.restore_reservation(summary, &view).await
@@ -139,15 +135,14 @@ impl SagaRunner {
         }
     }
 
-    /// Removes those of the `agents_to_check` who are guests and offline. Returns whether the
-    /// conversation has changed.
+    /// Removes those of the `agents_to_check` who are guests and offline. Returns the conversation
+    /// afterwards.
     async fn remove_offline_guests(
         &self,
-        summary: &ConversationSummary,
+        mut summary: Arc<ConversationSummary>,
         agents_to_check: &[AgentId],
-    ) -> Result<bool, ApiError> {
+    ) -> Result<Arc<ConversationSummary>, ApiError> {
         let presence = &self.deps.presence;
-        let mut is_changed = false;
         for agent in agents_to_check {
             if summary.guests.iter().all(|guest| guest.agent_id() != Some(*agent)) {
                 continue;
@@ -155,23 +150,23 @@ impl SagaRunner {
             let call = || presence.find_agent(&summary.site, *agent);
             let view = calls::call_with_retries("presence.agent", call).await?;
             if view.is_none_or(|view| view.status == AgentStatus::Offline) {
-                self.submit_command(summary.id, Command::AgentLost { agent: *agent }).await?;
-                is_changed = true;
+                summary =
+                    self.apply_command(summary.id, Command::AgentLost { agent: *agent }).await?;
             }
         }
-        Ok(is_changed)
+        Ok(summary)
     }
 
     async fn unassign_agent(
         &self,
         summary: &ConversationSummary,
         agent: AgentId,
-    ) -> Result<(), ApiError> {
+    ) -> Result<AgentRepairResult, ApiError> {
         if matches!(summary.phase, ConversationPhase::Offered(_)) {
             metrics::count_offer_result(OfferResult::Withdrawn);
         }
-        self.submit_command(summary.id, Command::AgentLost { agent }).await?;
-        Ok(())
+        let changed = self.apply_command(summary.id, Command::AgentLost { agent }).await?;
+        Ok(AgentRepairResult::AgentRemoved(changed))
     }
 
     /// Reserves capacity again for an agent who has the conversation without it.
@@ -216,9 +211,7 @@ impl SagaRunner {
                     agent = %view.id,
                     "agent has too few free slots, returning conversation to the queue"
                 );
-                self.unassign_agent(summary, view.id)
-                    .await
-                    .map(|()| AgentRepairResult::AgentRemoved)
+                self.unassign_agent(summary, view.id).await
             }
             Err(_) => Ok(AgentRepairResult::Unchanged),
         }

@@ -14,7 +14,7 @@ use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::routing::Routing;
 use std::sync::Arc;
 
-/// There are also more of them than one round reads from a queue.
+/// There are also more of them than one round takes from a queue.
 #[tokio::test(start_paused = true)]
 async fn offers_beyond_operation_limit_follow_later() {
     let fixture = RoutingFixture::start();
@@ -56,11 +56,11 @@ async fn only_the_site_with_too_many_operations_waits_for_their_end() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn conversation_is_offered_after_panicked_queue_read() {
+async fn conversation_is_offered_after_panicked_read_of_the_settings() {
     let fixture = RoutingFixture::start();
     fixture.connect_agent(ANN, 1);
     fixture.let_tasks_run().await;
-    fixture.roles.calls.inject("list_waiting_conversations", frontdesk_fakes::Fault::PanicOnce);
+    fixture.roles.calls.inject("find_site_config", frontdesk_fakes::Fault::PanicOnce);
     fixture.open_conversation(1);
     fixture.advance_seconds(2).await;
     fixture.expect_offer(1, ANN);
@@ -238,22 +238,6 @@ async fn offers_never_exceed_agent_capacity() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn reconciler_finds_missed_resolve() {
-    let fixture = RoutingFixture::start();
-    fixture.connect_agent(ANN, 1);
-    fixture.let_tasks_run().await;
-    fixture.roles.sessions.routing.lock().take();
-    fixture.open_conversation(1);
-    fixture.let_tasks_run().await;
-    fixture.accept_offer(1, ANN).await.unwrap();
-    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::RESOLVE);
-    fixture.let_tasks_run().await;
-    assert_eq!(fixture.agent_view(ANN).reservations[0].state, ReservationState::Active);
-    fixture.advance_seconds(11).await;
-    assert!(matches!(fixture.agent_view(ANN).reservations[0].state, ReservationState::WrapUp(_)));
-}
-
-#[tokio::test(start_paused = true)]
 async fn offer_survives_restart_and_is_announced_again() {
     let fixture = RoutingFixture::with_offer_to_ann(1).await;
     fixture.take_running_routing().stop().await;
@@ -281,10 +265,11 @@ async fn busy_agent_keeps_conversations_and_gets_no_offers() {
 async fn lost_reservation_is_restored() {
     let fixture = RoutingFixture::with_offer_to_ann(1).await;
     fixture.accept_offer(1, ANN).await.unwrap();
+    fixture.let_tasks_run().await;
     fixture.drop_reservation(ANN, 1);
     // No other agent gets the conversation meanwhile.
     fixture.open_conversation(2);
-    fixture.advance_seconds(11).await;
+    fixture.let_tasks_run().await;
     assert!(fixture.is_assigned(1, ANN));
     let view = fixture.agent_view(ANN);
     assert_eq!((view.used_slots, view.reservations[0].conversation), (1, conversation_id(1)));
@@ -299,9 +284,10 @@ async fn conversation_without_capacity_returns_to_queue() {
     fixture.let_tasks_run().await;
     fixture.accept_offer(1, ANN).await.unwrap();
     fixture.accept_offer(2, ANN).await.unwrap();
+    fixture.let_tasks_run().await;
     fixture.connect_agent(ANN, 1);
     fixture.drop_reservation(ANN, 1);
-    fixture.advance_seconds(11).await;
+    fixture.let_tasks_run().await;
     assert_eq!(fixture.summary_of(1).phase, ConversationPhase::Waiting);
     assert!(fixture.is_assigned(2, ANN));
 }

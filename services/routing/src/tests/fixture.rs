@@ -19,7 +19,6 @@ use frontdesk_fakes::{
 use frontdesk_proto::internal::{DeliveryBatch, delivery::Kind};
 use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
 use frontdesk_rpc::api::presence::Presence;
-use frontdesk_rpc::api::queueing::Queueing;
 use frontdesk_rpc::api::routing::Routing as _;
 use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_rpc::{ApiError, ShardOwnership};
@@ -86,7 +85,6 @@ impl RoutingFixture {
         RoutingDeps {
             sessions: <dyn Sessions>::with_deadlines(self.roles.sessions.clone()),
             presence: <dyn Presence>::with_deadlines(self.roles.presence.clone()),
-            queueing: <dyn Queueing>::with_deadlines(self.roles.queueing.clone()),
             sites: self.roles.sites.clone(),
             bus: self.roles.bus.clone(),
             owned_shards: ShardOwnership::owning_all_shards(),

@@ -3,6 +3,7 @@
 mod assignment;
 mod crashes;
 mod fixture;
+mod pushes;
 mod queue_rules;
 mod setbacks;
 mod snooze;

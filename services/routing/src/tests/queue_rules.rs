@@ -2,9 +2,11 @@
 
 use super::fixture::*;
 use frontdesk_core::agent_matching::{AcceptanceMode, LanguageRequirement, MatchingRules};
-use frontdesk_core::conversation::ConversationPhase;
+use frontdesk_core::conversation::{Command, ConversationPhase};
 use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::presence::{AgentProfile, AgentStatus, ReservationState};
+use frontdesk_core::principal::UserRole;
+use frontdesk_fakes::start_request;
 use std::sync::Arc;
 
 fn matching_rules(rules: MatchingRules) -> impl FnOnce(&mut EngineConfig) {
@@ -34,8 +36,6 @@ async fn automatic_acceptance_assigns_at_once() {
     );
 }
 
-/// Routing reads only as many conversations of a queue as there is capacity for, unless that is not
-/// enough.
 #[tokio::test(start_paused = true)]
 async fn unservable_conversations_do_not_block_later_ones() {
     let language = Some(LanguageRequirement { require: true, relax_after: None });
@@ -59,6 +59,29 @@ async fn unservable_conversations_do_not_block_later_ones() {
     fixture.set_agent_status(BOB, AgentStatus::Online);
     fixture.let_tasks_run().await;
     assert!(fixture.open_offer(1).is_some());
+}
+
+#[tokio::test(start_paused = true)]
+async fn new_priority_and_weight_apply_to_waiting_conversations() {
+    let fixture = RoutingFixture::start();
+    drop(fixture.roles.sites.queue("vip"));
+    fixture.open_conversation(1);
+    fixture.advance_seconds(60).await;
+    fixture.send_client_command(
+        UserRole::Visitor,
+        2,
+        2,
+        Command::Start(Box::new(start_request("vip"))),
+    );
+    fixture.let_tasks_run().await;
+
+    fixture.roles.sites.queue("vip").priority_minutes = 5;
+    fixture.roles.sites.queue("vip").weight = 2;
+    fixture.connect_agent(ANN, 2);
+    fixture.let_tasks_run().await;
+
+    fixture.expect_offer(2, ANN);
+    assert_eq!((fixture.open_offer(1), fixture.used_slots(ANN)), (None, 2));
 }
 
 #[tokio::test(start_paused = true)]

@@ -3,9 +3,8 @@
 use super::fixture::*;
 use crate::router::{Router, RouterMessage, start_router};
 use frontdesk_core::conversation::Offer;
-use frontdesk_core::queue::SiteQueues;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::api::routing::Routing as _;
+use frontdesk_rpc::api::routing::{ConversationObserver as _, Routing as _};
 use frontdesk_runtime::clock::Clock as _;
 use std::time::Duration;
 
@@ -42,10 +41,26 @@ async fn conversation_is_offered_again_when_the_journal_loses_its_assignment() {
     let first = fixture.open_offer(1).unwrap();
     fixture.accept_offer(1, ANN).await.unwrap();
     fixture.roles.sessions.lose_conversation(conversation_id(1));
-    *fixture.roles.queueing.queues.lock() = SiteQueues::default();
     fixture.open_conversation(1);
+    fixture.routing().observe_gap().await.unwrap();
     wait_for_next_offer(&fixture, &first).await;
     assert_eq!(fixture.used_slots(ANN), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn wait_from_a_clock_that_was_ahead_is_not_overtaken() {
+    let fixture = RoutingFixture::new();
+    fixture.clock.set(fixture.clock.now() + Millis::from_mins(120));
+    fixture.open_conversation(2);
+    fixture.clock.set(fixture.clock.now() - Millis::from_mins(120));
+    fixture.restart_routing();
+    fixture.advance_seconds(1).await;
+
+    fixture.open_conversation(1);
+    fixture.connect_agent(ANN, 1);
+    fixture.let_tasks_run().await;
+
+    fixture.expect_offer(2, ANN);
 }
 
 #[tokio::test(start_paused = true)]

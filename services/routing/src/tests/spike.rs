@@ -14,7 +14,8 @@ async fn steady_arrivals_share_rounds() {
     }
     fixture.advance_seconds(1).await;
     assert!((1..=400).all(|n| fixture.open_offer(n).is_some()));
-    assert!(fixture.roles.calls.count("list_waiting_conversations") < 90);
+    // Each round reads the settings once.
+    assert!(fixture.roles.calls.count("find_site_config") < 90);
 }
 
 #[tokio::test(start_paused = true)]

@@ -26,6 +26,7 @@ impl Shard {
             return;
         }
 
+        self.deps.notifier.report_gap();
         let lost_events = durable_head.get() - head.get();
         self.deps.metrics.lost_events.increment(lost_events.into());
         if let Some(skipped_lines) = LOSS_LOG_LIMIT.admit_line() {

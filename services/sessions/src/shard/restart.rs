@@ -16,6 +16,7 @@ impl Restartable for Shard {
     fn recover(&mut self) -> Blame {
         self.forget_conversations();
         self.announce_heads_again();
+        self.deps.notifier.report_gap();
         self.quarantine.blame_panic()
     }
 }

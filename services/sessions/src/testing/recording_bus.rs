@@ -113,12 +113,18 @@ impl Bus for RecordingBus {
 #[derive(Default)]
 pub(crate) struct RecordingObserver {
     summaries: Mutex<Vec<Arc<ConversationSummary>>>,
-    pub(crate) next_rejection: Mutex<Option<ApiError>>,
+    /// Every call fails while this is set.
+    pub(crate) rejection: Mutex<Option<ApiError>>,
+    gap_count: Mutex<usize>,
 }
 
 impl RecordingObserver {
     pub(crate) fn observed_summaries(&self) -> Vec<Arc<ConversationSummary>> {
         self.summaries.lock().unwrap().clone()
+    }
+
+    pub(crate) fn observed_gap_count(&self) -> usize {
+        *self.gap_count.lock().unwrap()
     }
 }
 
@@ -128,8 +134,14 @@ impl ConversationObserver for RecordingObserver {
         &self,
         changed: Vec<Arc<ConversationSummary>>,
     ) -> Result<(), ApiError> {
-        self.next_rejection.lock().unwrap().take().map_or(Ok(()), Err)?;
+        self.rejection.lock().unwrap().clone().map_or(Ok(()), Err)?;
         self.summaries.lock().unwrap().extend(changed);
+        Ok(())
+    }
+
+    async fn observe_gap(&self) -> Result<(), ApiError> {
+        self.rejection.lock().unwrap().clone().map_or(Ok(()), Err)?;
+        *self.gap_count.lock().unwrap() += 1;
         Ok(())
     }
 }

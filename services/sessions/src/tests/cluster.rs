@@ -35,6 +35,8 @@ async fn released_shard_returns_moved_until_reacquired() {
     fixture.sessions.acquire_shards(&[(shard, Epoch::new(2))]).await.unwrap();
     assert_eq!(fixture.sessions.owned_shard_epoch(shard), Some(Epoch::new(2)));
     assert_eq!(fixture.send_message(id, &visitor, "m2").await, 6);
+    run_ready_tasks().await;
+    assert_eq!(fixture.observer.observed_gap_count(), 1, "the former owner may have lost pushes");
 }
 
 #[tokio::test(start_paused = true)]

@@ -217,12 +217,18 @@ async fn start_cannot_take_over_a_conversation_that_is_not_in_memory() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn rejected_notice_of_an_ending_is_repeated() {
+async fn lost_push_is_reported_as_one_gap_when_the_observer_is_back() {
     let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     run_ready_tasks().await;
-    *fixture.observer.next_rejection.lock().unwrap() = Some(ApiError::unavailable("it is busy"));
+    assert_eq!(fixture.observer.observed_gap_count(), 0);
+
+    *fixture.observer.rejection.lock().unwrap() = Some(ApiError::unavailable("it is busy"));
     fixture.submit_command(id, &visitor, Command::RESOLVE).await.unwrap();
-    tokio::time::sleep(std::time::Duration::from_secs(10)).await;
-    let observed = fixture.observer.observed_summaries();
-    assert_eq!(observed.iter().filter(|summary| !summary.phase.is_live()).count(), 1);
+    tokio::time::sleep(std::time::Duration::from_secs(30)).await;
+    *fixture.observer.rejection.lock().unwrap() = None;
+
+    for seconds in [3, 30] {
+        tokio::time::sleep(std::time::Duration::from_secs(seconds)).await;
+        assert_eq!(fixture.observer.observed_gap_count(), 1);
+    }
 }

@@ -64,6 +64,7 @@ async fn rejected_offer_reveals_a_lost_assignment() {
     sleep(Duration::from_secs(2)).await;
     fixture.submit_command(id, Origin::System, offer).await.unwrap();
     assert_eq!(fixture.bus.published_journal_losses(), [2]);
+    assert_eq!(fixture.observer.observed_gap_count(), 1);
 }
 
 #[tokio::test(start_paused = true)]

@@ -15,6 +15,7 @@ mod simulated_processes;
 mod simulated_staff;
 mod simulation_plan;
 mod simulation_run;
+mod unreliable_pushes;
 
 pub(crate) use seed_runs::{
     assert_all_seeds_pass, assert_all_seeds_pass_with, assert_some_seed_finds_bug,

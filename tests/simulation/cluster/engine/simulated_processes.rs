@@ -7,6 +7,7 @@ use super::simulated_journal::SimulatedJournal;
 use super::simulated_network;
 use super::simulated_staff::change_conversations;
 use super::simulation_plan::{SimulatedBug, VOTER_PROCESSES};
+use super::unreliable_pushes::UnreliablePushes;
 use async_trait::async_trait;
 use axum::Router;
 use frontdesk_bus::FallbackBus;
@@ -20,14 +21,18 @@ use frontdesk_presence::{
     PresenceSettings, VoterDisk,
 };
 use frontdesk_rpc::api::process::ProcessCalls;
-use frontdesk_rpc::{ApiError, ClusterClient, ClusterSettings, LocalRoles, RemotePresence};
+use frontdesk_rpc::api::routing::ConversationObserver;
+use frontdesk_rpc::{
+    ApiError, ClusterClient, ClusterSettings, LocalRoles, RemoteConversationObserver,
+    RemotePresence,
+};
 use frontdesk_runtime::clock::SystemClock;
 use frontdesk_wiring::Wiring;
 use futures::FutureExt as _;
 use parking_lot::Mutex;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::watch;
 use turmoil::Result;
@@ -50,6 +55,7 @@ pub(crate) struct SimulatedServices {
     pub(crate) presence_groups: Arc<Mutex<Vec<Option<PresenceGroup>>>>,
     /// Number of the last leader.
     pub(crate) last_leader: Arc<AtomicUsize>,
+    pub(crate) are_pushes_lossy: Arc<AtomicBool>,
     pub(crate) bug: Option<SimulatedBug>,
     pub(crate) has_busy_staff: bool,
 }
@@ -165,6 +171,13 @@ pub(crate) async fn run_sessions_process(
     stop_receiver: watch::Receiver<bool>,
 ) -> Result {
     let mut node = SimulatedClusterNode::join_cluster(&services, name, NodeRole::Sessions)?;
+    let connect_observer = |role| -> Arc<dyn ConversationObserver> {
+        let observer = Arc::new(RemoteConversationObserver::new(node.cluster_client.clone(), role));
+        Arc::new(UnreliablePushes { observer, is_unreliable: services.are_pushes_lossy.clone() })
+    };
+    let observers = [NodeRole::Queueing, NodeRole::Routing].map(connect_observer);
+    node.wiring.peers.observers = Some(observers.into());
+
     let journal = services.journal.connect_process(name);
     node.wiring.start_sessions(&Default::default(), journal, &[]).await?;
     node.serve_during(wait_for_stop(stop_receiver)).await

@@ -60,6 +60,8 @@ pub(crate) enum SimulatedFault {
     BrokerDown,
     /// The broker loses a third of the messages and reorders the others.
     BrokerLossy,
+    /// Half of the pushes to `queueing` and `routing` are lost, and some others come again later.
+    PushesLossy,
     /// The database is down.
     JournalDown,
     /// The traffic of a client is held back and arrives later.
@@ -174,6 +176,7 @@ pub(crate) fn all_possible_faults() -> Vec<SimulatedFault> {
         SimulatedFault::CrashLeader,
         SimulatedFault::BrokerDown,
         SimulatedFault::BrokerLossy,
+        SimulatedFault::PushesLossy,
         SimulatedFault::JournalDown,
     ];
     crashes.chain(frozen).chain(isolated).chain(stopped).chain(splits).chain(other_faults).collect()

@@ -132,6 +132,7 @@ impl SimulatedCluster {
             voter_disks: VOTER_PROCESSES.iter().map(disk).collect(),
             presence_groups: Arc::new(Mutex::new(vec![None; VOTER_PROCESSES.len()])),
             last_leader: Arc::new(AtomicUsize::new(0)),
+            are_pushes_lossy: Arc::default(),
             bug: plan.bug,
             has_busy_staff: plan.has_busy_staff,
         };
@@ -211,6 +212,9 @@ impl SimulatedCluster {
             SimulatedFault::BrokerDown => self.services.broker.set_is_down(is_active),
             SimulatedFault::BrokerLossy => {
                 self.services.broker.set_lost_per_thousand(if is_active { 333 } else { 0 })
+            }
+            SimulatedFault::PushesLossy => {
+                self.services.are_pushes_lossy.store(is_active, Ordering::Relaxed)
             }
             SimulatedFault::JournalDown => self.services.journal.lock_data().is_down = is_active,
             SimulatedFault::StallClient(client) => {

@@ -16,6 +16,10 @@ pub struct PriorityAndWeight {
     pub weight: u32,
 }
 
+impl PriorityAndWeight {
+    pub const ORDINARY: Self = Self { priority_minutes: 0, weight: 1 };
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WaitingConversation {
     pub conversation: ConversationId,
@@ -89,7 +93,7 @@ impl WaitingConversation {
     }
 
     /// Restarts the wait at `now` if it began before the clock was set back.
-    pub(super) fn set_time_back(&mut self, now: Timestamp) {
+    pub fn set_time_back(&mut self, now: Timestamp) {
         if self.arrival.at > now {
             let step = std::mem::replace(&mut self.arrival.at, now).since(now);
             self.waiting_since = self.waiting_since.min(now);

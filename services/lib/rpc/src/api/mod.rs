@@ -16,6 +16,7 @@ pub mod presence;
 pub mod process;
 pub mod proposal_sender;
 pub mod queueing;
+pub mod reconcile_schedule;
 pub mod routing;
 pub mod sessions;
 pub mod sites;

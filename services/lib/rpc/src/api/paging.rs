@@ -1,10 +1,10 @@
 //! Reads long lists page by page. A single call for a whole list would exceed any deadline at some
 //! size.
 //!
-//! The reconcilers of `routing` and `queueing` check the open conversations again and again, and
-//! that must not cost more as the backlog grows. So each check reads the conversations that have
-//! changed, and only 2,000 of the others. With a check every 10 s, a pass through 100,000 open
-//! conversations takes about 500 s.
+//! The reconcilers of `routing` and `queueing` audit the open conversations again and again
+//! (`reconcile_schedule`), and that must not cost more as the backlog grows. So each check reads the
+//! conversations that have changed, and only 2,000 of the others. The checks of one pass are 10 s
+//! apart, so a pass through 100,000 open conversations takes about 500 s.
 
 use super::sessions::{ConversationPageStart, Sessions};
 use crate::ApiError;
@@ -85,9 +85,14 @@ impl OpenConversationPager {
         Some(next)
     }
 
+    /// After the last page of a check: whether the check has ended its pass.
+    pub fn has_ended_pass(&self) -> bool {
+        self.rest_of_pass.is_none()
+    }
+
     /// After the last page of a check: whether a whole pass has ended without this conversation.
     pub fn is_missing(&self, conversation: ConversationId) -> bool {
-        self.rest_of_pass.is_none() && !self.listed_in_pass.contains(&conversation)
+        self.has_ended_pass() && !self.listed_in_pass.contains(&conversation)
     }
 }
 

@@ -3,21 +3,14 @@
 use crate::ApiError;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
-use frontdesk_core::queue::WaitingConversation;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::{millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
-use tokio::sync::broadcast;
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct QueueKey {
     pub site: SiteId,
     pub queue: QueueId,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct QueueChange {
-    pub queue: QueueKey,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -65,28 +58,12 @@ pub struct QueueView {
     pub estimated_wait_p90: Option<Millis>,
 }
 
-pub type WaitingEntry = WaitingConversation;
-
-/// Notifies about changed queues.
-pub trait QueueChangeSource {
-    /// Changes from now on. A receiver that lags must list all active queues again.
-    fn subscribe_queue_changes(&self) -> broadcast::Receiver<QueueChange>;
-}
-
 /// Keeps the order in which conversations wait. It learns about conversations as a
 /// `ConversationObserver`, and rebuilds its state from them when it starts.
 #[async_trait]
-pub trait Queueing: QueueChangeSource + Send + Sync + 'static {
-    /// The first `limit` waiting conversations in order, without those that are offered to an
-    /// agent. An entry contains no text of a client, so `limit` also bounds the bytes.
-    async fn list_waiting_conversations(
-        &self,
-        queue: &QueueKey,
-        limit: u32,
-    ) -> Result<Vec<WaitingEntry>, ApiError>;
-
+pub trait Queueing: Send + Sync + 'static {
     /// Queues of all sites that have waiting or offered conversations.
-    async fn list_active_queues(&self, site: Option<SiteId>) -> Result<Vec<QueueKey>, ApiError>;
+    async fn list_active_queues(&self) -> Result<Vec<QueueKey>, ApiError>;
 
     /// The configured queues of a site.
     async fn list_site_queues(&self, site: &SiteId) -> Result<Vec<QueueView>, ApiError>;

@@ -12,15 +12,19 @@ use std::sync::Arc;
 /// Receives conversations whose phase, queue, agent or position has changed, after the commit.
 /// The summaries have no attributes.
 ///
-/// Notifications may be lost; a reconciler repeats them. They may also arrive late: ignore a
-/// summary whose `visible_head` is lower than that of an earlier one.
+/// A summary may arrive late or twice, so ignore one whose `head_seq` is not higher than that of an
+/// earlier one. If a summary may not have arrived, `sessions` reports a gap.
 #[async_trait]
 pub trait ConversationObserver: Send + Sync + 'static {
-    /// `Unavailable` when the receiver is full. The reconciler sends the conversations again.
+    /// `Unavailable` when the receiver is full.
     async fn observe_changed_conversations(
         &self,
         changed: Vec<Arc<ConversationSummary>>,
     ) -> Result<(), ApiError>;
+
+    /// Changes of any site that were committed before this call may have been lost. The receiver
+    /// must read the open conversations again, but need not do so before it answers.
+    async fn observe_gap(&self) -> Result<(), ApiError>;
 }
 
 /// The last routing decision about a conversation.

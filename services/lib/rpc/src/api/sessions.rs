@@ -8,8 +8,8 @@ use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    CommandEnvelope, ConversationOpening, ConversationSummary, Event, TimerFilter, TimerPosition,
-    count_chats_up_to,
+    Command, CommandEnvelope, ConversationOpening, ConversationSummary, Event, TimerFilter,
+    TimerPosition, count_chats_up_to,
 };
 use frontdesk_core::conversation_record::ConversationRecord;
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
@@ -241,6 +241,14 @@ pub trait ConversationOwner: Send + Sync + 'static {
 
 #[async_trait]
 pub trait Sessions: ConversationOwner + Send + Sync + 'static {
+    /// Applies a command on behalf of the system, and returns the conversation after its commit.
+    /// Unlike `submit_command`, it keeps no order between commands.
+    async fn apply_system_command(
+        &self,
+        conversation: ConversationId,
+        command: &Command,
+    ) -> Result<ConversationSummary, ApiError>;
+
     /// Returns a conversation as `principal` may see it; `None` stands for the system.
     async fn read_conversation_summary(
         &self,

@@ -6,6 +6,8 @@
 //!
 //! - When the owner of a shard dies, another process takes over (`placement`). Gateways repeat
 //!   their unanswered commands, and attach to the new owner.
+//! - When a push of `sessions` may have been lost, it reports a gap, and `queueing` and `routing` read
+//!   the open conversations again. Chats are assigned while `queueing` is away.
 //! - When a gateway dies, its clients reconnect to any other one, and resume from their cursors.
 //! - When a courier dies, chats go on. The next owner of a site continues from the stored cursors,
 //!   so it may repeat a delivery.

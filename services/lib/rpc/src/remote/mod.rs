@@ -1,12 +1,9 @@
 //! Clients that implement the roles' traits for other processes. They send each call to the node
-//! that the placement names, and repeat it where that is safe. Calls to the courier and to routing
-//! need no state, so `ClusterClient` itself implements them.
+//! that the placement names, and repeat it where that is safe. Calls to the courier, to queueing
+//! and to routing need no state, so `ClusterClient` itself implements them.
 
 mod observer;
 mod presence;
-mod queueing;
 
 pub use observer::RemoteConversationObserver;
 pub use presence::RemotePresence;
-pub use queueing::RemoteQueueing;
-pub(crate) use queueing::stream_queue_changes;

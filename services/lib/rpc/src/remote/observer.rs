@@ -1,5 +1,5 @@
 //! Sends changed conversations to `queueing` or `routing`. Each summary goes to the owner
-//! of its site.
+//! of its site, and a gap goes to every process of the role.
 
 use crate::api::routing::ConversationObserver;
 use crate::calls::{CallRoute, CallTarget, send_protobuf_call};
@@ -10,7 +10,8 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_proto::internal::{
-    QueueChangedConversationsRequest, RouteChangedConversationsRequest,
+    QueueChangedConversationsRequest, ReconcileAssignmentsRequest, ReconcileQueuesRequest,
+    RouteChangedConversationsRequest,
 };
 use futures::future::join_all;
 use std::collections::BTreeMap;
@@ -50,5 +51,15 @@ impl ConversationObserver for RemoteConversationObserver {
             }
         });
         join_all(calls).await.into_iter().collect()
+    }
+
+    async fn observe_gap(&self) -> Result<(), ApiError> {
+        // A process that joins later needs no notice, because it reconciles when it gets its shards.
+        let route = CallRoute::from_target(CallTarget::EveryNode(self.role));
+        if self.role == NodeRole::Queueing {
+            send_protobuf_call::<_, _, ()>(&*self.cluster, route, ReconcileQueuesRequest {}).await
+        } else {
+            send_protobuf_call(&*self.cluster, route, ReconcileAssignmentsRequest {}).await
+        }
     }
 }

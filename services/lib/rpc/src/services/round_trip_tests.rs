@@ -2,7 +2,7 @@
 
 use super::presence::split_update;
 use crate::api::cluster_view::ClusterView;
-use crate::api::queueing::{QueuePosition, QueueView, WaitingEntry};
+use crate::api::queueing::{QueuePosition, QueueView};
 use crate::api::routing::RoutingExplanation;
 use crate::api::sessions::{
     ConversationFilter, ConversationPageStart, ConversationSummaryPage, EventPage, EventPageQuery,
@@ -132,7 +132,6 @@ fn every_field_of_the_schema_survives_its_rust_type() {
     check!(ClusterUpdate ClusterView);
     check!(EventPageQuery = ReadEventPageRequest);
     check!(ErasedDataRemnants = FinishErasuresResponse);
-    check!(WaitingEntry = WaitingConversation);
 }
 
 /// Random messages for each case of the message's only `oneof`, so that chance misses none.

@@ -70,6 +70,13 @@ grpc_service! {
             })
             .await
         }
+
+        async fn reconcile_assignments(
+            &self,
+            request: Request<internal::ReconcileAssignmentsRequest>,
+        ) -> Result<Response<internal::Empty>, Status> {
+            answer_unary_call(request, |_| self.observer.observe_gap()).await
+        }
     }
 }
 

@@ -17,7 +17,7 @@ use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    CommandEnvelope, ConversationOpening, ConversationSummary, TimerFilter, TimerPosition,
+    Command, CommandEnvelope, ConversationOpening, ConversationSummary, TimerFilter, TimerPosition,
 };
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId, VisitorId};
@@ -57,6 +57,12 @@ pub(crate) struct SessionsServer {
 
 grpc_service! {
     impl Sessions for RemoteSessions {
+        fn apply_system_command(
+            conversation: ConversationId, &command: Command
+        ) -> ConversationSummary
+            => ApplySystemCommandRequest -> ConversationSummary,
+            CallRoute::to_conversation_owner(conversation);
+
         fn read_conversation_summary(
             conversation: ConversationId, principal: Option<Principal>
         ) -> ConversationSummary

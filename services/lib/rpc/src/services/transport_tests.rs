@@ -1,8 +1,6 @@
 //! Tests that a typed RPC gets the same answer alone and in a batch.
 
-use crate::api::queueing::{
-    QueueChange, QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, WaitingEntry,
-};
+use crate::api::queueing::{QueueKey, QueuePosition, QueueView, Queueing};
 use crate::api::routing::ConversationObserver;
 use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, send_protobuf_call};
 use crate::{ApiError, ChannelPool, LocalRoles};
@@ -13,7 +11,6 @@ use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_proto::internal;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::broadcast;
 use tonic::transport::{Server, server::TcpIncoming};
 
 /// Above the limit that tonic has by default.
@@ -23,15 +20,7 @@ struct FixedQueueing;
 
 #[async_trait]
 impl Queueing for FixedQueueing {
-    async fn list_waiting_conversations(
-        &self,
-        _: &QueueKey,
-        _: u32,
-    ) -> Result<Vec<WaitingEntry>, ApiError> {
-        Ok(Vec::new())
-    }
-
-    async fn list_active_queues(&self, _: Option<SiteId>) -> Result<Vec<QueueKey>, ApiError> {
+    async fn list_active_queues(&self) -> Result<Vec<QueueKey>, ApiError> {
         Err(ApiError::OwnedByOtherNode)
     }
 
@@ -58,18 +47,16 @@ impl Queueing for FixedQueueing {
     }
 }
 
-impl QueueChangeSource for FixedQueueing {
-    fn subscribe_queue_changes(&self) -> broadcast::Receiver<QueueChange> {
-        broadcast::channel(1).1
-    }
-}
-
 #[async_trait]
 impl ConversationObserver for FixedQueueing {
     async fn observe_changed_conversations(
         &self,
         _: Vec<Arc<ConversationSummary>>,
     ) -> Result<(), ApiError> {
+        Ok(())
+    }
+
+    async fn observe_gap(&self) -> Result<(), ApiError> {
         Ok(())
     }
 }
@@ -115,7 +102,10 @@ async fn answers_and_errors_arrive_alone_and_in_batches() {
         let empty = internal::QueueChangedConversationsRequest::default();
         assert_eq!(send_protobuf_call::<_, _, ()>(&sender, route(), empty).await, Ok(()));
 
-        let request = internal::ListActiveQueuesRequest::default();
+        let gap = internal::ReconcileQueuesRequest {};
+        assert_eq!(send_protobuf_call::<_, _, ()>(&sender, route(), gap).await, Ok(()));
+
+        let request = internal::ListActiveQueuesRequest {};
         let moved = send_protobuf_call::<_, _, Vec<QueueKey>>(&sender, route(), request).await;
         assert_eq!(moved, Err(ApiError::OwnedByOtherNode));
     }

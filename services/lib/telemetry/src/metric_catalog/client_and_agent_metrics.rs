@@ -67,8 +67,8 @@ declare_metrics! {
     QUEUEING_REJECTED: Counter = "frontdesk_queueing_rejected_total";
     /// Failed comparisons of the queues with all open conversations. They are retried.
     QUEUEING_RECONCILE_FAILURES: Counter = "frontdesk_queueing_reconcile_failures_total";
-    /// Ended conversations that were still in a queue, because an update was lost. They are removed
-    /// when they are found.
+    /// Chats whose start, change or end the queues had missed, because an update was lost. The
+    /// queues are corrected when such a chat is found.
     QUEUEING_STALE_CONVERSATIONS: Counter = "frontdesk_queueing_stale_conversations_total";
     /// Offers of conversations to agents: how many were made, and their results.
     ROUTING_OFFERS: Counter = "frontdesk_routing_offers_total", labels [OFFER_OUTCOME];
@@ -87,6 +87,9 @@ declare_metrics! {
     ROUTING_ROUND_ASSIGNMENTS: Histogram = "frontdesk_routing_round_assignments";
     /// Interrupted assignments that were found and repaired.
     ROUTING_INTERRUPTED_ASSIGNMENTS: Counter = "frontdesk_routing_interrupted_assignments_total";
+    /// Missed changes and interrupted assignments that only the periodic audit has found, because
+    /// no failure had pointed to them. It should stay near zero.
+    ROUTING_AUDIT_REPAIRS: Counter = "frontdesk_routing_audit_repairs_total";
     /// Assignment steps postponed because another role was unavailable. They are retried.
     ROUTING_POSTPONED_STEPS: Counter = "frontdesk_routing_postponed_steps_total";
     /// Failed searches for interrupted assignments. They are retried.

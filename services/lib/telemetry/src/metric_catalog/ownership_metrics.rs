@@ -32,7 +32,7 @@ declare_metrics! {
     /// Batches of events that could not be sent to a gateway.
     SESSIONS_PUBLISHES_LOST: Counter = "frontdesk_sessions_publishes_lost_total";
     /// Conversation updates for queueing and routing that were dropped because too many were
-    /// waiting. These roles find the changes later.
+    /// waiting. These roles are asked to read the open conversations again.
     SESSIONS_NOTIFICATIONS_DROPPED: Counter = "frontdesk_sessions_notifications_dropped_total";
     /// Time until the journal confirms a write, including the wait for its turn.
     SESSIONS_COMMIT_SECONDS: Histogram = "frontdesk_sessions_commit_seconds";

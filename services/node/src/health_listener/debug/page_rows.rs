@@ -66,7 +66,7 @@ pub(super) fn placement_rows(cluster: &ClusterClient) -> Value {
 
 /// The queues of all sites with waiting conversations.
 pub(super) async fn queue_rows(queueing: &dyn Queueing, now: Timestamp) -> Result<Value, ApiError> {
-    let active = queueing.list_active_queues(None).await?;
+    let active = queueing.list_active_queues().await?;
     let sites: BTreeSet<SiteId> = active.into_iter().map(|queue| queue.site).collect();
     let mut rows = Vec::new();
     for site in sites.iter().take(MAX_QUEUE_SITES) {
