@@ -10,7 +10,7 @@ type AllowedWarning = (&'static str, &'static str);
 const HARMLESS_WARNINGS: &[AllowedWarning] = &[
     (
         "bus.deliveries_lost",
-        "a burst may overflow a gateway's inbox; the gateway reads the journal instead",
+        "a burst may overflow a gateway's inbox, or a batch may overtake another; the gateway reads the journal instead",
     ),
     ("gateway.overloaded", "many visitors at once overload a busy machine; they try again"),
     ("message.slow_step", "on a busy machine any step may take over a second"),

@@ -11,6 +11,7 @@ use frontdesk_desk_rpc::desk_api::DeskApi;
 use frontdesk_desk_rpc::statistics::Statistics;
 use frontdesk_desk_rpc::visitor_data::VisitorData;
 use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::cluster_view::ClusterView;
 use frontdesk_rpc::api::presence::Presence;
 use frontdesk_rpc::api::queueing::Queueing;
 use frontdesk_rpc::api::routing::Routing;
@@ -71,6 +72,8 @@ pub struct GatewayDeps {
     /// Increases each time the presence group has declared this gateway dead although it was alive.
     /// Never changes when all roles run in one process.
     pub rejoin_count: watch::Receiver<u64>,
+    /// Says which shards and roles the sender of a lost batch has. `None` on one machine.
+    pub cluster_view: Option<watch::Receiver<Arc<ClusterView>>>,
     pub check_readiness: ReadinessCheck,
     pub clock: Arc<dyn Clock>,
 }

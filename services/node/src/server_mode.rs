@@ -51,7 +51,6 @@ impl ServerMode {
                 (is_cluster, "one machine has no other gateway for its clients")
             }
             ("backup", _) => (!is_cluster, "a cluster relies on the backups of PostgreSQL"),
-            ("sessions", "announce_event_numbers") => (!is_cluster, "a cluster always does that"),
             ("serve", name) if name.starts_with("acme_") => (
                 self == Self::ServeWithAcme,
                 "only `frontdesk serve` without a proxy and without gateway.tls gets a certificate",

@@ -27,6 +27,10 @@ impl FirstRecords {
         if record.seq > LAST_KEPT_SEQ || record.payload.len() > MAX_KEPT_PAYLOAD_BYTES {
             return;
         }
+        if record.seq.get() == 1 {
+            self.forget_old_conversations(Instant::now());
+        }
+
         let mut conversations = self.0.lock();
         if record.seq.get() == 1 && conversations.len() < MAX_CONVERSATIONS {
             conversations.insert(id, (Instant::now(), Vec::new()));
@@ -42,6 +46,9 @@ impl FirstRecords {
 
     /// Returns `None` unless the page has records and reaches `head`.
     pub(crate) fn find_page(&self, query: &RecordPageQuery, head: Seq) -> Option<RecordPage> {
+        // The sweeps forget too, but all shards may be resting.
+        self.forget_old_conversations(Instant::now());
+
         let conversations = self.0.lock();
         let (_, kept) = conversations.get(&query.conversation).filter(|_| !query.backwards)?;
         let later = kept.get(query.exclusive_start.get() as usize..head.get() as usize)?;

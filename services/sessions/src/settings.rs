@@ -23,9 +23,6 @@ pub struct SessionsSettings {
     pub snapshot_events: u32,
     /// Attempts to append the events of a command, if the journal rejects them.
     pub append_attempts: u8,
-    /// Whether gateways get the latest sequence numbers of a conversation again, about a second
-    /// after its last events. They then notice a lost delivery soon. Always on in a cluster.
-    pub announce_event_numbers: bool,
 }
 
 impl Default for SessionsSettings {
@@ -37,7 +34,6 @@ impl Default for SessionsSettings {
             conversations_per_shard: 4_096,
             snapshot_events: 200,
             append_attempts: 3,
-            announce_event_numbers: false,
         }
     }
 }

@@ -2,6 +2,7 @@
 //! simulations all start and stop their roles here. The caller brings storage, network and settings.
 
 mod departed_gateways;
+mod number_repeats;
 mod observer_relay;
 mod one_process;
 mod peers;

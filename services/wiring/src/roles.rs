@@ -43,15 +43,13 @@ impl Wiring {
         journal: Arc<dyn Journal>,
         shards: &[(ShardId, Epoch)],
     ) -> Result<Arc<SessionsService>, SessionsStartError> {
-        let mut settings = settings.clone();
-        settings.announce_event_numbers |= self.peers.cluster.is_some();
         let deps = SessionsDeps {
             journal,
             bus: self.bus.clone(),
             observers: self.peers.observers.take().unwrap_or_else(|| self.conversation_observers()),
             clock: self.clock.clone(),
         };
-        let sessions = Arc::new(SessionsService::start(settings, shards, deps).await?);
+        let sessions = Arc::new(SessionsService::start(settings.clone(), shards, deps).await?);
 
         sessions.follow_site_rules(self.peers.sites());
         sessions.report_bugs(self.peers.sites());
@@ -219,6 +217,7 @@ impl Wiring {
             blobs,
             node_id: self.node.clone(),
             rejoin_count,
+            cluster_view: self.peers.cluster.as_ref().map(|cluster| cluster.watch_cluster_view()),
             check_readiness,
             clock: self.clock.clone(),
         }

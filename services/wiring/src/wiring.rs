@@ -1,8 +1,9 @@
 //! The roles of one process, from joining the cluster to the stop.
 
+use crate::number_repeats::number_repeat_job;
 use crate::observer_relay::ObserverRelay;
 use crate::peers::Peers;
-use frontdesk_bus::{Bus, FallbackBus, LocalBus, SendDirectlyFn};
+use frontdesk_bus::{Bus, FallbackBus, LocalBus, NumberedBus, SendDirectlyFn};
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_desk_rpc::change_polling::poll_change_log;
@@ -81,7 +82,12 @@ impl Wiring {
         let direct: SendDirectlyFn =
             Arc::new(move |gateway, batch| sender.send_batch(gateway, batch));
         let bus = Arc::new(FallbackBus::new(broker, direct, direct_batches));
-        self.bus = bus.clone();
+
+        let numbered = Arc::new(NumberedBus::new(bus.clone(), self.node.clone()));
+        if cluster.has_role(NodeRole::Sessions) || cluster.has_role(NodeRole::Routing) {
+            self.tasks.spawn_job(number_repeat_job(numbered.clone(), cluster));
+        }
+        self.bus = numbered;
         bus
     }
 

@@ -98,8 +98,6 @@ class RenderedSettings(unittest.TestCase):
             ("backup", "enabled"), ("backup", "interval_hours"), ("backup", "keep"), ("backup", "before_upgrade"),
             # The pre-stop hook of the pod waits instead.
             ("gateway", "drain_notice_seconds"),
-            # Whatever the file says, a cluster's owners send them.
-            ("sessions", "announce_event_numbers"),
         }
         schema_sections = chart.load_chart().schema["properties"]["settings"]["properties"]
         for section, settings in default_settings.items():

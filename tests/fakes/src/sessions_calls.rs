@@ -317,7 +317,11 @@ impl Sessions for FakeSessions {
 
     async fn read_stored_heads(&self, ids: Vec<ConversationId>) -> Result<Vec<Seq>, ApiError> {
         self.admit("read_stored_heads").await?;
-        Ok(ids.into_iter().map(|id| self.summary(id).head_seq).collect())
+        let conversations = self.conversations.lock();
+        let head = |id: &ConversationId| {
+            conversations.get(id).map_or(Seq::ZERO, |c| c.conversation.head_seq())
+        };
+        Ok(ids.iter().map(head).collect())
     }
 
     async fn add_pending_erasures(&self, erasures: Vec<PendingErasure>) -> Result<(), ApiError> {

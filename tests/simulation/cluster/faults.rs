@@ -45,6 +45,17 @@ fn messages_lost_by_broker_are_recovered() {
     assert_all_seeds_pass_with(plan, |result| result.find_late_deliveries(DURING_FAULT, 6_000));
 }
 
+/// The chats are so slow that no later event of the same conversation reveals a loss in time.
+#[test]
+fn lost_last_message_of_a_quiet_chat_is_recovered() {
+    let plan = |seed| SimulationPlan {
+        visitors: 6,
+        message_interval_ms: 6_000,
+        ..plan_with_fault(seed, BrokerLossy)
+    };
+    assert_all_seeds_pass_with(plan, |result| result.find_late_deliveries(DURING_FAULT, 6_000));
+}
+
 /// The database is down. The server acknowledges nothing, and continues by itself when the database
 /// is back.
 #[test]

@@ -46,7 +46,7 @@ pub(crate) struct GatewayMetrics {
     pub(crate) catch_up_pages: Counter,
     /// Losses that the bus has reported.
     pub(crate) bus_losses: Counter,
-    /// Readers who had missed an event, as detected by a head beacon.
+    /// Readers who had missed an event, as detected by a check of the heads.
     pub(crate) detected_gaps: Counter,
     /// Deliveries that could not be decoded.
     pub(crate) undecodable_deliveries: Counter,

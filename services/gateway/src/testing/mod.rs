@@ -127,6 +127,7 @@ impl GatewayFixture {
             blobs: blobs.clone(),
             node_id: test_gateway_id(),
             rejoin_count: rejoin_count_receiver,
+            cluster_view: None,
             check_readiness: Arc::new(|| Box::pin(async { Ok(()) })),
             clock: Arc::new(SystemClock),
         };

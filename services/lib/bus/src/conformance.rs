@@ -1,8 +1,11 @@
 //! Tests that every implementation of the bus must pass.
 
-use crate::{Bus, MAX_WAITING_BATCHES, PublishOutcome, Subscription, SubscriptionItem};
+use crate::{
+    Bus, MAX_WAITING_BATCHES, NumberedBus, PublishOutcome, Subscription, SubscriptionItem,
+};
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The time limit for a delivery in a test.
@@ -17,10 +20,28 @@ pub async fn run_conformance_tests<B: Bus>(create_bus: impl Fn() -> B) {
     batches_arrive_in_order(&create_bus()).await;
     batches_reach_only_the_named_gateway(&create_bus()).await;
     wait_for_no_subscriber(&create_bus(), "nobody").await;
-    loss_is_reported_as_lagged(&create_bus()).await;
-    gap_without_lagged_never_occurs(&create_bus()).await;
+    loss_is_reported(&with_numbers(create_bus())).await;
+    unreported_gap_never_occurs(&with_numbers(create_bus())).await;
     second_subscription_replaces_first(&create_bus()).await;
     dropped_subscription_unsubscribes(&create_bus()).await;
+}
+
+fn with_numbers(bus: impl Bus) -> NumberedBus {
+    NumberedBus::new(Arc::new(bus), parse_gateway_id("sender"))
+}
+
+/// Repeats the latest numbers while nothing arrives, as the sender's process does.
+async fn next_item_with_repeats(
+    bus: &NumberedBus,
+    subscription: &mut Box<dyn Subscription>,
+) -> SubscriptionItem {
+    for _ in 0..MAX_PUBLISH_ATTEMPTS {
+        match tokio::time::timeout(PUBLISH_PAUSE, subscription.recv()).await {
+            Ok(item) => return item.expect("the subscription ended"),
+            Err(_) => bus.repeat_latest_numbers(|_| true),
+        }
+    }
+    panic!("received nothing within {MAX_PUBLISH_ATTEMPTS} repeats");
 }
 
 pub(crate) fn parse_gateway_id(name: &str) -> NodeId {
@@ -91,7 +112,7 @@ async fn batches_reach_only_the_named_gateway(bus: &dyn Bus) {
     expect_batch(&mut two, 2).await;
 }
 
-async fn loss_is_reported_as_lagged(bus: &dyn Bus) {
+async fn loss_is_reported(bus: &NumberedBus) {
     let mut subscription = subscribe_and_wait_until_live(bus, "g1").await;
     // The slower end decides where batches are lost, so this sends more than both ends can hold.
     let mut n = 0;
@@ -100,27 +121,20 @@ async fn loss_is_reported_as_lagged(bus: &dyn Bus) {
         n += 1;
     }
 
-    loop {
-        match next_item(&mut subscription).await {
-            Some(SubscriptionItem::Lagged) => break,
-            Some(SubscriptionItem::Batch(_)) => {}
-            None => panic!("the subscription ended"),
-        }
-    }
+    while let SubscriptionItem::Batch(_) = next_item_with_repeats(bus, &mut subscription).await {}
 
     // The rest of the flood may displace the first batches after it.
     for later in n + 1.. {
         publish_numbered(bus, "g1", later);
-        match next_item(&mut subscription).await {
-            Some(SubscriptionItem::Batch(bytes)) if batch_number(&bytes) > n => return,
-            Some(_) => {}
-            None => panic!("the subscription ended"),
+        let item = next_item_with_repeats(bus, &mut subscription).await;
+        if matches!(item, SubscriptionItem::Batch(bytes) if batch_number(&bytes) > n) {
+            return;
         }
     }
 }
 
-/// When batches between two bursts are lost, the gateway must receive `Lagged` in their place.
-async fn gap_without_lagged_never_occurs(bus: &dyn Bus) {
+/// When batches between two bursts are lost, the gateway must receive a report in their place.
+async fn unreported_gap_never_occurs(bus: &NumberedBus) {
     let mut subscription = subscribe_and_wait_until_live(bus, "g1").await;
     for n in 0..2 * MAX_WAITING_BATCHES {
         publish_numbered(bus, "g1", n);
@@ -137,8 +151,8 @@ async fn gap_without_lagged_never_occurs(bus: &dyn Bus) {
         publish_numbered(bus, "g1", last);
         last += 1;
 
-        match next_item(&mut subscription).await.expect("the subscription ended") {
-            SubscriptionItem::Lagged => lagged = true,
+        match next_item_with_repeats(bus, &mut subscription).await {
+            SubscriptionItem::Lagged | SubscriptionItem::Gap(_) => lagged = true,
             SubscriptionItem::Batch(bytes) => {
                 let n = batch_number(&bytes);
                 assert!(

@@ -1,13 +1,15 @@
 //! Delivers events from the roles to the gateways, behind one trait.
 //!
 //! The bus may lose deliveries; gateways then read the missing events from the journal. It never
-//! blocks a publisher and never holds more than its limits.
+//! blocks a publisher and never holds more than its limits. In one process only a full queue loses
+//! batches, and it says so. Between processes, `numbering` finds every loss.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 
 pub mod conformance;
 mod fallback;
 mod local_bus;
+mod numbering;
 mod redis_bus;
 mod route_status;
 mod subscription_queue;
@@ -18,6 +20,7 @@ pub use redis_bus::fuzzing;
 
 pub use fallback::{FallbackBus, SendDirectlyFn};
 pub use local_bus::LocalBus;
+pub use numbering::{NUMBER_REPEAT_INTERVAL, NumberedBus};
 pub use redis_bus::{
     FindDeliveryKeyFn, RedisBus, RedisServerStatus, RedisSettings, RedisSettingsError,
     read_redis_status,
@@ -39,13 +42,12 @@ pub const MAX_WAITING_BYTES: usize = 64 * 1024 * 1024;
 pub enum PublishOutcome {
     /// Sent, as far as this process knows.
     Accepted,
-    /// Dropped: the gateway is too far behind. It will receive `Lagged`.
+    /// Dropped: the gateway is too far behind.
     QueueFull,
     /// Dropped: the gateway does not listen. A bus between processes knows this from the previous
     /// publish, and notices a new gateway within about a second.
     NoSubscriber,
-    /// Dropped: the bus cannot be reached. Deliver to the gateway in another way. It receives
-    /// `Lagged` when the bus is back.
+    /// Dropped: the bus cannot be reached. Deliver to the gateway in another way.
     BusUnavailable,
 }
 
@@ -54,15 +56,19 @@ pub enum PublishOutcome {
 pub enum SubscriptionItem {
     /// An encoded `DeliveryBatch`.
     Batch(Bytes),
-    /// Deliveries before the next batch may be lost: check every conversation.
+    /// Batches of any sender may be lost, because the gateway's queue was full or its subscription
+    /// is new.
     Lagged,
+    /// Batches of this sender are lost or late.
+    Gap(NodeId),
 }
 
 /// The subscription of one gateway. Dropping it unsubscribes.
 #[async_trait]
 pub trait Subscription: Send + 'static {
-    /// Receives the next batch. The batches of one publisher arrive in order. Returns `None` when
-    /// the bus has ended or another subscription has replaced this one. Safe to cancel.
+    /// Receives the next batch. The batches of one publisher arrive in order while they take the
+    /// same way. Returns `None` when the bus has ended or another subscription has replaced this one.
+    /// Safe to cancel.
     async fn recv(&mut self) -> Option<SubscriptionItem>;
 
     /// Whether published batches arrive here. This is proven end to end, not inferred from an open

@@ -11,7 +11,6 @@ mod active_conversation;
 mod append_in_flight;
 mod commit;
 mod deps;
-mod head_beacons;
 mod inspect;
 mod journal_limits;
 mod journal_loss;
@@ -21,6 +20,7 @@ mod next_format;
 mod outgoing;
 mod outgoing_batches;
 mod reload;
+mod removed_gateways;
 mod replies;
 mod restart;
 mod run_requests;
@@ -64,8 +64,10 @@ impl Shard {
         // One timer for the life of the shard. Registering a timer per turn would cost more than
         // the turn itself.
         let mut timer = pin!(tokio::time::sleep_until(self.turn_started_at));
-        let mut timer_runs = self.needs_sweep();
+        let mut is_resting = !self.needs_sweep_soon();
         loop {
+            let needs_timer = !is_resting || !self.actors.is_empty();
+            let mut has_swept = false;
             let can_accept = self.can_accept_requests();
             let busy_sites = self.find_busy_sites();
             tokio::select! {
@@ -87,9 +89,14 @@ impl Shard {
                     self.handle_saved_cursors(save_result);
                     continue;
                 }
-                () = &mut timer, if timer_runs => {
+                // A busy shard leaves this to its sweeps, because waiting here takes a shared lock.
+                Ok(()) = self.deps.removed_gateways.changed(), if is_resting => {
                     self.turn_started_at = Instant::now();
-                    timer_runs = false;
+                    self.detach_removed_gateways();
+                }
+                () = &mut timer, if needs_timer => {
+                    self.turn_started_at = Instant::now();
+                    has_swept = true;
                     // Frees the buffers that a burst has needed.
                     batch = Vec::new();
                     self.spare_boxes = UncommittedPool::default();
@@ -107,9 +114,11 @@ impl Shard {
             }
 
             self.submit_events_and_publish();
-            if !timer_runs && self.needs_sweep() {
-                timer_runs = true;
-                timer.as_mut().reset(self.next_sweep_time());
+            if has_swept || is_resting {
+                is_resting = has_swept && !self.needs_sweep_soon();
+                let next_sweep =
+                    if is_resting { self.end_of_rest() } else { self.next_sweep_time() };
+                timer.as_mut().reset(next_sweep);
             }
         }
         self.finish_pending_work().await;

@@ -17,10 +17,6 @@ use frontdesk_proto::internal::delivery::Kind;
 use frontdesk_rpc::api::courier::HeadNotice;
 use uuid::Uuid;
 
-/// Number of sweeps that send the sequence numbers after the last events. One is not enough: the
-/// first may run at once, and any message may be lost.
-pub(super) const BEACONS_PER_CHANGE: u8 = 3;
-
 impl Shard {
     pub(super) fn queue_events_for_gateways(
         &mut self,
@@ -29,9 +25,6 @@ impl Shard {
         state: CommittedState<'_>,
     ) {
         let Some(gateways) = self.attached_gateways.get(&id) else { return };
-        if self.deps.settings.announce_event_numbers && !events.is_empty() {
-            self.remaining_beacons.insert(id, BEACONS_PER_CHANGE);
-        }
 
         let staff_push = StatePush::for_staff(events, state);
         let visitor_push = StatePush::for_visitor(events, state);

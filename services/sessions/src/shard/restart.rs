@@ -2,20 +2,24 @@
 //! that no client has to reconnect. No conversation in memory is trusted afterwards.
 
 use super::active_conversation::{ActiveConversation, EventEncoder, UncommittedPool};
-use super::outgoing::BEACONS_PER_CHANGE;
 use super::outgoing_batches::OutgoingBatches;
 use super::shard_state::Shard;
-use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::ids::NodeId;
+use frontdesk_proto::internal::ShardRestart;
+use frontdesk_proto::internal::delivery::Kind;
 use frontdesk_runtime::{Blame, Restartable};
+use std::collections::BTreeSet;
 
 impl Restartable for Shard {
     async fn run(&mut self) {
+        // After a restart, `recover` has queued a delivery.
+        self.outgoing_batches.publish_batches(&self.deps);
         self.run_shard().await;
     }
 
     fn recover(&mut self) -> Blame {
         self.forget_conversations();
-        self.announce_heads_again();
+        self.tell_gateways_of_restart();
         self.deps.notifier.report_gap();
         self.quarantine.blame_panic()
     }
@@ -55,13 +59,12 @@ impl Shard {
         }
     }
 
-    /// The panic may have come between a commit and its publish. The next sweep therefore loads the
-    /// followed conversations, and their beacons send the gateways to the journal.
-    fn announce_heads_again(&mut self) {
-        let followed: Vec<ConversationId> = self.attached_gateways.keys().copied().collect();
-        for id in followed {
-            self.mark_unpublished(id, Seq::new(u32::MAX));
-            self.remaining_beacons.insert(id, BEACONS_PER_CHANGE);
-        }
+    /// The panic may have come between a commit and its publish. No batch is missing then, so the
+    /// gateways would see no gap.
+    fn tell_gateways_of_restart(&mut self) {
+        let gateways: BTreeSet<&NodeId> = self.attached_gateways.values().flatten().collect();
+        let gateways: Vec<NodeId> = gateways.into_iter().cloned().collect();
+        let restart = ShardRestart { shard: self.id.get().into() };
+        self.outgoing_batches.add_delivery(&gateways, Kind::ShardRestart(restart));
     }
 }

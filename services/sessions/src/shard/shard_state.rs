@@ -63,8 +63,6 @@ pub(crate) struct Shard {
     /// Whether the last load failed because the journal could not be read. That is logged once.
     pub(super) load_failure_logged: bool,
     pub(super) outgoing_batches: OutgoingBatches,
-    /// The number of sweeps that still send the latest sequence numbers of a conversation.
-    pub(super) remaining_beacons: HashMap<ConversationId, u8>,
     pub(super) next_append_number: u64,
     pub(super) turn_started_at: Instant,
     /// When idle conversations were last removed.
@@ -113,7 +111,6 @@ impl Shard {
             durable_heads: HashMap::new(),
             load_failure_logged: false,
             outgoing_batches: OutgoingBatches::default(),
-            remaining_beacons: HashMap::new(),
             next_append_number: 0,
             turn_started_at: now,
             last_eviction_at: now,

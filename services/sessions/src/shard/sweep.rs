@@ -1,5 +1,9 @@
-//! Periodic work of a shard, once a second while there is any. It stores read cursors, removes idle
-//! conversations from memory, gives up unanswered appends, and retries failed loads.
+//! Periodic work of a shard. It stores read cursors, removes idle conversations from memory, gives up
+//! unanswered appends, and retries failed loads.
+//!
+//! A sweep follows within a second of any other work. If it leaves nothing unfinished, the shard
+//! rests until its next search for idle conversations, or until its next request if it has none in
+//! memory. Most shards of a real team are silent in most seconds, so they should not wake either.
 
 use super::active_conversation::{ActiveConversation, Uncommitted};
 use super::journal_limits::{JOURNAL_TIMEOUT, MAX_BACKGROUND_TASKS, journal_timeout_error};
@@ -16,9 +20,10 @@ use tracing::warn;
 
 /// The interval between sweeps.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
-/// Sweeps run only at multiples of this time. Many shards then share one wake-up of a thread, and
-/// their beacons share one message to each gateway.
-const SWEEP_GRID_MILLIS: u128 = 250;
+/// Sweeps run only at multiples of this time. Many shards then share one wake-up of a thread.
+const SWEEP_GRID: Duration = Duration::from_millis(250);
+/// Limits a rest, whatever the idle time is.
+const LONGEST_REST: Duration = Duration::from_secs(60);
 /// The number of searches for idle conversations within the idle time. A search visits every
 /// conversation.
 const EVICTION_CHECKS_PER_IDLE_TIME: u32 = 8;
@@ -29,19 +34,33 @@ const IDLE_TIMES_OF_RUNNING_CHAT: u32 = 4;
 const MIN_EVENTS_FOR_SNAPSHOT: u32 = 50;
 
 impl Shard {
-    pub(super) fn needs_sweep(&self) -> bool {
-        !self.actors.is_empty()
+    pub(super) fn needs_sweep_soon(&self) -> bool {
+        !self.appends_in_flight.is_empty()
             || !self.unsaved_cursors.is_empty()
             || !self.unpublished_after.is_empty()
-            || !self.remaining_beacons.is_empty()
             || self.reported_mailbox_depth > 0
+            || self.actors.len() > self.deps.settings.conversations_per_shard
     }
 
-    /// The last time on the grid that is at most one interval away.
     pub(super) fn next_sweep_time(&self) -> Instant {
-        let latest = (self.turn_started_at + SWEEP_INTERVAL) - self.deps.sweep_origin;
-        let millis = latest.as_millis() / SWEEP_GRID_MILLIS * SWEEP_GRID_MILLIS;
+        self.last_grid_time_within(SWEEP_INTERVAL)
+    }
+
+    pub(super) fn end_of_rest(&self) -> Instant {
+        // Without the extra step, the grid would wake the shard just before the check is due.
+        let rest = self.time_until_eviction_check().saturating_add(SWEEP_GRID);
+        self.last_grid_time_within(rest.clamp(SWEEP_INTERVAL, LONGEST_REST))
+    }
+
+    fn last_grid_time_within(&self, pause: Duration) -> Instant {
+        let latest = (self.turn_started_at + pause) - self.deps.sweep_origin;
+        let millis = latest.as_millis() / SWEEP_GRID.as_millis() * SWEEP_GRID.as_millis();
         self.deps.sweep_origin + Duration::from_millis(millis as u64)
+    }
+
+    fn time_until_eviction_check(&self) -> Duration {
+        let check_interval = self.deps.settings.idle_time() / EVICTION_CHECKS_PER_IDLE_TIME;
+        check_interval.saturating_sub(self.turn_started_at.duration_since(self.last_eviction_at))
     }
 
     pub(super) fn run_periodic_sweep(&mut self) {
@@ -50,8 +69,9 @@ impl Shard {
         }
         self.give_up_stuck_appends();
         self.load_unpublished_conversations();
-        self.detach_removed_gateways();
-        self.send_head_beacons();
+        if self.deps.removed_gateways.has_changed().unwrap_or(false) {
+            self.detach_removed_gateways();
+        }
         self.evict_idle_conversations();
         self.deps.first_records.forget_old_conversations(self.turn_started_at);
         self.report_mailbox_depth(self.mailbox.depth());
@@ -60,8 +80,7 @@ impl Shard {
     fn evict_idle_conversations(&mut self) {
         let idle_time = self.deps.settings.idle_time();
         let max_conversations = self.deps.settings.conversations_per_shard;
-        let is_check_due = self.turn_started_at.duration_since(self.last_eviction_at)
-            >= idle_time / EVICTION_CHECKS_PER_IDLE_TIME;
+        let is_check_due = self.time_until_eviction_check().is_zero();
         if !is_check_due && self.actors.len() <= max_conversations {
             return;
         }

@@ -8,7 +8,7 @@ use frontdesk_bus::{Bus, LocalBus, PublishOutcome, Subscription};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_proto::internal::delivery::Kind;
-use frontdesk_proto::internal::{DeliveryBatch, EventDelivery, HeadBeacon, HintDelivery};
+use frontdesk_proto::internal::{DeliveryBatch, EventDelivery, HintDelivery};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::routing::ConversationObserver;
 use prost::Message as _;
@@ -21,7 +21,7 @@ struct RecordedDeliveries {
     events: Vec<(NodeId, ConversationId, u32)>,
     event_deliveries: Vec<EventDelivery>,
     hints: Vec<HintDelivery>,
-    beacons: Vec<(NodeId, HeadBeacon)>,
+    shard_restarts: Vec<(NodeId, u32)>,
     /// The last event that was left after each loss.
     journal_losses: Vec<u32>,
     batch_count: usize,
@@ -53,11 +53,8 @@ impl RecordingBus {
         self.deliveries.lock().unwrap().hints.clone()
     }
 
-    /// The latest sequence numbers sent to a gateway, for all readers and for visitors.
-    pub(crate) fn published_beacons(&self, gateway: &NodeId) -> Vec<(u32, u32)> {
-        let deliveries = self.deliveries.lock().unwrap();
-        let matching = deliveries.beacons.iter().filter(|(to, _)| to == gateway);
-        matching.map(|(_, beacon)| (beacon.head_seq, beacon.public_head_seq)).collect()
+    pub(crate) fn published_shard_restarts(&self) -> Vec<(NodeId, u32)> {
+        self.deliveries.lock().unwrap().shard_restarts.clone()
     }
 
     pub(crate) fn published_journal_losses(&self) -> Vec<u32> {
@@ -96,7 +93,9 @@ impl Bus for RecordingBus {
                     deliveries.event_deliveries.push(event);
                 }
                 Kind::Hint(hint) => deliveries.hints.push(hint),
-                Kind::HeadBeacon(beacon) => deliveries.beacons.push((gateway.clone(), beacon)),
+                Kind::ShardRestart(restart) => {
+                    deliveries.shard_restarts.push((gateway.clone(), restart.shard))
+                }
                 Kind::JournalLoss(loss) => deliveries.journal_losses.push(loss.head_seq),
                 Kind::AgentNotice(_) => unreachable!("shards send no notices to agents"),
             }

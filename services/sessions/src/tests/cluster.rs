@@ -1,7 +1,5 @@
-//! Tests in a cluster: shards that move, gateways that leave, and the sequence numbers sent to
-//! gateways that may have missed an event.
+//! Tests in a cluster: shards that move, and gateways that leave.
 
-use crate::SessionsSettings;
 use crate::testing::*;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;
@@ -51,19 +49,20 @@ async fn shard_cannot_be_acquired_with_outdated_epoch() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn head_beacons_repeat_after_last_event() {
-    let settings = SessionsSettings { announce_event_numbers: true, ..SessionsSettings::default() };
-    let (fixture, id, visitor) = SessionsFixture::with_settings_and_chat(settings).await;
-    fixture.attach_reader(id, &visitor, 0).await.unwrap();
+async fn message_is_published_once_and_followed_by_nothing() {
+    let (fixture, id, visitor) = SessionsFixture::with_followed_chat().await;
+
     fixture.send_message(id, &visitor, "m1").await;
-    tokio::time::sleep(Duration::from_secs(10)).await;
-    let beacons = fixture.bus.published_beacons(&gateway_id());
-    assert_eq!(beacons, [(5, 5), (5, 5), (5, 5)]);
+    tokio::time::sleep(Duration::from_secs(60)).await;
+
+    assert_eq!(fixture.bus.published_batch_count(), 1);
 }
 
 #[tokio::test(start_paused = true)]
 async fn nothing_is_published_to_removed_gateway() {
     let (fixture, id, visitor) = SessionsFixture::with_followed_chat().await;
+    // By then the shard rests, so no sweep would notice the change in time.
+    tokio::time::sleep(Duration::from_secs(3)).await;
     fixture.sessions.set_removed_gateways(BTreeSet::from([gateway_id()]));
     tokio::time::sleep(Duration::from_secs(3)).await;
     fixture.send_message(id, &visitor, "m1").await;

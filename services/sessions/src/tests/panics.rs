@@ -76,24 +76,21 @@ async fn message_in_flight_during_a_panic_is_published_and_stored_once() {
     sleep(Duration::from_secs(3)).await;
 
     assert_eq!(fixture.published_seqs(healthy), [5]);
-    assert_eq!(fixture.bus.published_beacons(&gateway_id()).last(), Some(&(5, 5)));
     assert_eq!(fixture.send_message(healthy, &agent, "a").await, 5);
     assert_eq!(fixture.stored_event_count(healthy), 5);
 }
 
 #[tokio::test(start_paused = true)]
-async fn gateways_learn_the_heads_after_a_restart_during_an_outage_of_the_journal() {
+async fn gateways_learn_of_a_restart_also_during_an_outage_of_the_journal() {
     let (fixture, _, broken) = start_neighbours().await;
     fixture.journal.lock_state().panics_on_append = Some(broken);
     fixture.journal.lock_state().loads_to_fail = usize::MAX;
-    fixture.submit_command(broken, &test_agent(7), message_command("a")).await.unwrap_err();
-    sleep(Duration::from_secs(30)).await;
-    assert_eq!(fixture.bus.published_beacons(&gateway_id()), []);
 
-    fixture.journal.lock_state().loads_to_fail = 0;
+    fixture.submit_command(broken, &test_agent(7), message_command("a")).await.unwrap_err();
     sleep(Duration::from_secs(3)).await;
 
-    assert_eq!(fixture.bus.published_beacons(&gateway_id()).last(), Some(&(4, 4)));
+    let shard = u32::from(ShardId::of_conversation(broken).get());
+    assert_eq!(fixture.bus.published_shard_restarts(), [(gateway_id(), shard)]);
 }
 
 struct DeskWithHealth(mpsc::Sender<Option<ConversationId>>, ChangeFeed);

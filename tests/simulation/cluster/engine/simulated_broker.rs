@@ -1,5 +1,5 @@
-//! A message broker shared by all simulated processes. Delivery is not guaranteed: it can lose and
-//! reorder messages or be unavailable.
+//! A message broker shared by all simulated processes. Delivery is not guaranteed: it can lose,
+//! repeat and reorder messages or be unavailable.
 
 use crate::simulated_time_and_randomness::elapsed_ms;
 use async_trait::async_trait;
@@ -65,7 +65,8 @@ impl SimulatedBroker {
         }
     }
 
-    /// Loses this many messages per thousand and delays the others by up to a second.
+    /// Loses this many messages per thousand, sends as many of the others twice, and delays each by
+    /// up to a second.
     pub(crate) fn set_lost_per_thousand(&self, lost_per_thousand: u32) {
         self.state.lock().lost_per_thousand = lost_per_thousand;
     }
@@ -109,10 +110,13 @@ impl Bus for SimulatedBroker {
             return PublishOutcome::Accepted;
         }
 
-        let delay_ms = state.rng.random_range(1..if lost_per_thousand > 0 { 1_000 } else { 5 });
-        state.sent_count += 1;
-        let key = (elapsed_ms() + delay_ms, state.sent_count);
-        state.batches_in_transit.insert(key, (gateway.clone(), payload));
+        let is_repeated = state.rng.random_range(0..1_000) < lost_per_thousand;
+        for _ in 0..=u8::from(is_repeated) {
+            let delay_ms = state.rng.random_range(1..if lost_per_thousand > 0 { 1_000 } else { 5 });
+            state.sent_count += 1;
+            let key = (elapsed_ms() + delay_ms, state.sent_count);
+            state.batches_in_transit.insert(key, (gateway.clone(), payload.clone()));
+        }
         PublishOutcome::Accepted
     }
 

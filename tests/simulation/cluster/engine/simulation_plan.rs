@@ -58,7 +58,7 @@ pub(crate) enum SimulatedFault {
     StopAndRestart(&'static str),
     /// The broker is down.
     BrokerDown,
-    /// The broker loses a third of the messages and reorders the others.
+    /// The broker loses a third of the messages, and repeats and reorders the others.
     BrokerLossy,
     /// Half of the pushes to `queueing` and `routing` are lost, and some others come again later.
     PushesLossy,

@@ -65,7 +65,7 @@ async fn repeated_assignment_after_a_failed_resume_repeats_no_event() {
     assert!(welcome.resumed_conversations.is_empty());
 
     fixture.calls.heal();
-    fixture.gateway.shared.live.loss_recovery.request_rounds();
+    fixture.gateway.shared.live.loss_recovery.resend_due.notify_one();
 
     let (seq, _, _) = agent.next_event().await;
     assert_eq!(seq, 3);

@@ -3,7 +3,7 @@
 
 use crate::live::agents::agent_profiles::{MAX_CONCURRENT_UPDATES, register_agent_again};
 use crate::live::client::detaching::detach_or_report_visitor_left;
-use crate::live::delivery::following;
+use crate::live::delivery::{following, loss_recovery};
 use crate::live::frames::codec;
 use crate::live::registry::{AgentConnection, FanOutResult, LiveEvent};
 use crate::live::state::LiveState;
@@ -17,7 +17,7 @@ use frontdesk_proto::convert::{
     ReadAccessChange, agent_view_to_agent_state, timestamp_from_proto, trace_context_from_proto,
 };
 use frontdesk_proto::internal::{
-    AgentNotice, Delivery, DeliveryBatch, EventDelivery, HeadBeacon, HintDelivery, JournalLoss,
+    AgentNotice, Delivery, DeliveryBatch, EventDelivery, HintDelivery, JournalLoss, ShardRestart,
     delivery::Kind,
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
@@ -49,16 +49,9 @@ pub(crate) async fn dispatch_bus_deliveries(
         };
         match received {
             Some(SubscriptionItem::Batch(bytes)) => deliver_batch(&shared, bytes),
-            Some(SubscriptionItem::Lagged) => {
-                shared.metrics.bus_losses.increment(1);
-                // The first subscription reports a loss too, although nobody reads yet.
-                if !shared.registry.followed_conversations(|_| true).is_empty() {
-                    tracing::warn!(
-                        event = "bus.deliveries_lost",
-                        "lost deliveries from the bus, checking all conversations for missed events"
-                    );
-                }
-                shared.loss_recovery.request_rounds();
+            Some(SubscriptionItem::Lagged) => loss_recovery::start_recovery(&shared, None),
+            Some(SubscriptionItem::Gap(sender)) => {
+                loss_recovery::start_recovery(&shared, Some(&sender))
             }
             None => {
                 tracing::warn!(
@@ -103,7 +96,7 @@ fn deliver_to_connections(shared: &Arc<LiveState>, delivery: Delivery) {
         Some(Kind::Event(event)) => deliver_event(shared, &event),
         Some(Kind::Hint(hint)) => deliver_hint(shared, &hint),
         Some(Kind::AgentNotice(notice)) => deliver_agent_notice(shared, &notice),
-        Some(Kind::HeadBeacon(beacon)) => detect_gaps_from_head_beacon(shared, &beacon),
+        Some(Kind::ShardRestart(restart)) => handle_shard_restart(shared, restart),
         Some(Kind::JournalLoss(loss)) => handle_journal_loss(shared, &loss),
         // A newer node sent a kind that this version does not know. It is ignored.
         None => Some(FanOutResult::default()),
@@ -186,17 +179,9 @@ fn deliver_hint(shared: &LiveState, hint: &HintDelivery) -> Option<FanOutResult>
     ))
 }
 
-/// Followers who have not seen the latest event have missed something.
-fn detect_gaps_from_head_beacon(shared: &LiveState, beacon: &HeadBeacon) -> Option<FanOutResult> {
-    let conversation = ConversationId::from_uuid(parse_uuid(&beacon.conversation_id)?);
-    let head = Seq::new(beacon.head_seq);
-    let public_head = Seq::new(beacon.public_head_seq);
-    let behind = shared.registry.detect_missed_events(conversation, head, public_head);
-    shared.metrics.detected_gaps.increment(behind);
-    if behind > 0 {
-        let delay = time_since(shared, beacon.last_event_at_ms);
-        MessageStep::LostDelivery.report_if_slow(delay, ("conversation", conversation));
-    }
+fn handle_shard_restart(shared: &LiveState, restart: ShardRestart) -> Option<FanOutResult> {
+    let shard = ShardId::new(u16::try_from(restart.shard).ok()?)?;
+    shared.loss_recovery.request_head_check([shard]);
     Some(FanOutResult::default())
 }
 

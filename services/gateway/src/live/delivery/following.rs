@@ -88,6 +88,8 @@ async fn attach_and_follow(
 
     match with_deadline(FOLLOW_DEADLINE, "sessions", attaching).await {
         Ok(attached) => {
+            let summary = &attached.summary;
+            shared.registry.remember_heads(id, summary.head_seq, summary.public_head_seq);
             shared.registry.start_delivery_after_attach(id, reader, cursor, attached.visible_head);
             Ok(attached)
         }

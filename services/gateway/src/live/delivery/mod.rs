@@ -15,9 +15,22 @@
 //! missed events. `sessions` encodes it for each audience (`shard/state_push.rs`), and the gateway
 //! only appends it to the event's frame.
 //!
-//! A lost last event leaves no gap that a reader could see. So the owner follows each change with
-//! three reminders that carry the conversation's latest `seq`. When the bus itself reports a loss,
-//! `loss_recovery` compares the cursors with the heads, while live delivery continues.
+//! A lost last event of a conversation leaves no gap that a reader could see. So each process
+//! numbers its batches to each gateway, and repeats its latest number every second (`numbering` in
+//! the bus). While the numbers are complete, the gateway checks nothing. After a gap,
+//! `loss_recovery` compares the cursors with the heads, but only in the shards of that sender. It
+//! reads a thousand heads with one call, and pauses between its rounds, so an outage of Redis
+//! causes no stampede. If the sender has the role `routing`, the agents also get their offers and
+//! assignments again. A lost hint stays lost. Hints that are dropped on purpose cause no check,
+//! because that happens before a batch gets its number, or after it has arrived.
+//!
+//! An event may also be stored without ever getting into a batch. If its owner dies or its shard
+//! moves, the gateway attaches to the new owner, whose answer has the heads. If a shard restarts
+//! after a panic, it asks its gateways for a check. If the outcome of an append is unknown, the
+//! owner reads the journal, and publishes what it finds. If the journal has lost events in a
+//! failover, the owner publishes a `JournalLoss`; should that get lost, the check finds the readers
+//! who are ahead of the head. A gateway that restarts has no readers, and they bring their cursors
+//! when they return.
 
 pub(crate) mod conversation_follower;
 pub(crate) mod direct_delivery;

@@ -47,6 +47,10 @@ impl ReaderRegistry {
             return result;
         };
 
+        let public_head =
+            if live_event.is_staff_only { live_event.previous_public_seq } else { live_event.seq };
+        topic.known_heads = (live_event.seq, public_head);
+
         let disguised = disguise_outcome(live_event.encoded_event);
         EVENT_ENCODE_BUFFER.with_borrow_mut(|scratch| {
             let mut shared = SharedEventEncoder::new(live_event.encoded_event, scratch);

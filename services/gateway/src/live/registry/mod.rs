@@ -47,6 +47,8 @@ struct FollowedConversation {
     /// A lock with one permit. Attaching and detaching take turns, so that a late detach never
     /// undoes a newer attach.
     attach_lock: Arc<Semaphore>,
+    /// A recent head, and the public head that belongs to it.
+    known_heads: (Seq, Seq),
 }
 
 impl FollowedConversation {
@@ -99,6 +101,7 @@ impl ReaderRegistry {
         let topic = conversations.entry(id).or_insert_with(|| FollowedConversation {
             followers: Vec::with_capacity(2),
             attach_lock: Arc::new(Semaphore::new(1)),
+            known_heads: (Seq::ZERO, Seq::ZERO),
         });
         let progress = ReadProgress::starting_after(cursor);
         topic.followers.push(FollowingReader {
@@ -286,6 +289,19 @@ impl ReaderRegistry {
         }
     }
 
+    pub(crate) fn remember_heads(&self, id: ConversationId, internal_head: Seq, public_head: Seq) {
+        if let Some(topic) = self.lock_conversation_map(id).get_mut(&id) {
+            topic.known_heads = (internal_head, public_head);
+        }
+    }
+
+    /// The last event up to `internal_head` that the visitor may see. `None` unless `internal_head`
+    /// is the head that this gateway has last heard of.
+    pub(crate) fn find_public_head(&self, id: ConversationId, internal_head: Seq) -> Option<Seq> {
+        let (known_head, public_head) = self.lock_conversation_map(id).get(&id)?.known_heads;
+        (known_head == internal_head).then_some(public_head)
+    }
+
     /// Handles the latest sequence numbers of a conversation. Returns the number of readers who
     /// have missed events.
     pub(crate) fn detect_missed_events(
@@ -295,14 +311,17 @@ impl ReaderRegistry {
         public_head: Seq,
     ) -> u64 {
         let mut conversations = self.lock_conversation_map(id);
+        let Some(topic) = conversations.get_mut(&id) else { return 0 };
+        topic.known_heads = (internal_head, public_head);
+
         let mut behind_count = 0;
-        for s in conversations.get_mut(&id).into_iter().flat_map(|topic| &mut topic.followers) {
+        for s in &mut topic.followers {
             let visible_head = match s.reader.audience() {
                 Audience::Public => public_head,
                 Audience::Internal => internal_head,
             };
             if s.progress.is_ahead_of(visible_head) {
-                // Usually the beacon is just late. The read fails if the journal has lost events.
+                // Usually the head is just old. The read fails if the journal has lost events.
                 s.progress.mark_behind();
                 s.reader.outbox.signal_connection_task(FollowSignal::CatchUp(id));
             } else if s.progress.decide_live_event_action(visible_head, visible_head, false)

@@ -2,26 +2,19 @@
 //! it is always validated.
 //!
 //! The first byte is the kind. [`BATCHES_KIND`] is followed by batches, each after its length as
-//! four big-endian bytes. [`LAGGED_KIND`] has the same format and also reports a loss before the
-//! batches. [`PROBE_KIND`] is followed by a number of eight bytes.
+//! four big-endian bytes. [`PROBE_KIND`] is followed by a number of eight bytes.
 
 use super::message_mac::MAC_BYTES;
 use bytes::{Buf, BufMut as _, Bytes};
 
 const BATCHES_KIND: u8 = 1;
-const LAGGED_KIND: u8 = 2;
-const PROBE_KIND: u8 = 3;
+const PROBE_KIND: u8 = 2;
 
 /// One message on a gateway's channel.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum BusMessage {
-    /// Batches in the order of publishing.
-    Batches {
-        /// Deliveries before these batches were lost.
-        after_loss: bool,
-        /// May be empty after a loss.
-        batches: Vec<Bytes>,
-    },
+    /// Batches in the order of publishing. An empty list only tests whether the gateway listens.
+    Batches(Vec<Bytes>),
     /// Sent by a subscription to itself, to check that it still receives messages.
     Probe(u64),
 }
@@ -35,7 +28,7 @@ impl BusMessage {
     /// The size of the encoded message in bytes.
     pub(super) fn encoded_len(&self) -> usize {
         match self {
-            Self::Batches { batches, .. } => {
+            Self::Batches(batches) => {
                 1 + batches.iter().map(|batch| 4 + batch.len()).sum::<usize>()
             }
             Self::Probe(_) => 9,
@@ -45,7 +38,7 @@ impl BusMessage {
     /// Decodes a message. The batches share its memory.
     pub(super) fn decode(mut payload: Bytes) -> Result<Self, MalformedBusMessage> {
         match payload.try_get_u8().map_err(|_| MalformedBusMessage)? {
-            kind @ (BATCHES_KIND | LAGGED_KIND) => {
+            BATCHES_KIND => {
                 let mut batches = Vec::new();
                 while payload.has_remaining() {
                     let len = payload.try_get_u32().map_err(|_| MalformedBusMessage)? as usize;
@@ -54,7 +47,7 @@ impl BusMessage {
                     }
                     batches.push(payload.split_to(len));
                 }
-                Ok(Self::Batches { after_loss: kind == LAGGED_KIND, batches })
+                Ok(Self::Batches(batches))
             }
             PROBE_KIND => payload.try_get_u64().map(Self::Probe).map_err(|_| MalformedBusMessage),
             _ => Err(MalformedBusMessage),
@@ -65,8 +58,8 @@ impl BusMessage {
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(self.encoded_len() + MAC_BYTES);
         match self {
-            Self::Batches { after_loss, batches } => {
-                out.put_u8(if *after_loss { LAGGED_KIND } else { BATCHES_KIND });
+            Self::Batches(batches) => {
+                out.put_u8(BATCHES_KIND);
                 for batch in batches {
                     let len = u32::try_from(batch.len());
                     out.put_u32(len.expect("a batch is never larger than MAX_WAITING_BYTES"));
@@ -98,8 +91,8 @@ mod tests {
 
     proptest! {
         #[test]
-        fn messages_survive_encoding_round_trip(after_loss: bool, batches in arbitrary_batches(), number: u64) {
-            for message in [BusMessage::Batches { after_loss, batches }, BusMessage::Probe(number)] {
+        fn messages_survive_encoding_round_trip(batches in arbitrary_batches(), number: u64) {
+            for message in [BusMessage::Batches(batches), BusMessage::Probe(number)] {
                 let bytes = encode_message(&message);
                 prop_assert_eq!(bytes.len(), message.encoded_len());
                 prop_assert_eq!(BusMessage::decode(bytes), Ok(message));
@@ -108,7 +101,7 @@ mod tests {
 
         #[test]
         fn arbitrary_bytes_decode_or_fail_cleanly(bytes in prop::collection::vec(any::<u8>(), 0..60)) {
-            if let Ok(message @ BusMessage::Batches { .. }) = BusMessage::decode(bytes.clone().into()) {
+            if let Ok(message @ BusMessage::Batches(_)) = BusMessage::decode(bytes.clone().into()) {
                 prop_assert_eq!(encode_message(&message), bytes);
             }
         }
@@ -120,7 +113,7 @@ mod tests {
             &[][..],
             &[9],
             &[BATCHES_KIND, 0, 0, 0],
-            &[LAGGED_KIND, 0, 0, 0, 2, 7],
+            &[BATCHES_KIND, 0, 0, 0, 2, 7],
             &[PROBE_KIND, 1],
         ] {
             assert_eq!(BusMessage::decode(Bytes::copy_from_slice(bytes)), Err(MalformedBusMessage));

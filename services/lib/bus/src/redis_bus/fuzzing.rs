@@ -18,10 +18,5 @@ pub fn fuzz_bus_message(bytes: &[u8]) -> bool {
 /// One message of each kind.
 pub fn sample_messages() -> Vec<Vec<u8>> {
     let batches = vec![Bytes::from_static(b"first"), Bytes::new(), Bytes::from_static(b"last")];
-    [false, true]
-        .map(|after_loss| BusMessage::Batches { after_loss, batches: batches.clone() })
-        .into_iter()
-        .chain([BusMessage::Probe(77)])
-        .map(|message| message.encode())
-        .collect()
+    vec![BusMessage::Batches(batches).encode(), BusMessage::Probe(77).encode()]
 }

@@ -2,8 +2,7 @@
 //! time in, and nothing is sent here.
 //!
 //! The queues never hold more than [`MAX_WAITING_BATCHES`] and [`MAX_WAITING_BYTES`] for all
-//! gateways together. When a batch is dropped, its gateway always gets a loss marker before any
-//! later batch.
+//! gateways together. A gateway notices a dropped batch by its number.
 
 use super::bus_message::BusMessage;
 use crate::{GatewayRouteStatus, MAX_WAITING_BATCHES, MAX_WAITING_BYTES, PublishOutcome};
@@ -18,8 +17,7 @@ use tokio::time::Instant;
 const MAX_MESSAGE_BYTES: usize = 1024 * 1024;
 /// The interval between attempts to reach a gateway that did not listen.
 pub(super) const RETRY_INTERVAL: Duration = Duration::from_secs(1);
-/// After this time without a publish, the gateway and its undelivered loss marker are removed from
-/// memory. If the gateway comes back later, its own subscription reports `Lagged`.
+/// After this time without a publish, the gateway is removed from memory.
 const FORGET_AFTER: Duration = Duration::from_secs(300);
 
 #[derive(Debug, Default)]
@@ -35,7 +33,8 @@ pub(super) struct GatewayQueues {
 #[derive(Debug)]
 struct GatewayQueue {
     waiting_batches: VecDeque<Bytes>,
-    needs_loss_marker: bool,
+    /// Whether an empty message must test if an unreachable gateway listens again.
+    needs_retry: bool,
     waiting_probe: Option<u64>,
     /// Whether a message is in flight. Only one may be: this keeps the order on any connection.
     /// Later batches are collected for the next message.
@@ -73,7 +72,7 @@ impl GatewayQueue {
     fn new(now: Instant) -> Self {
         Self {
             waiting_batches: VecDeque::new(),
-            needs_loss_marker: false,
+            needs_retry: false,
             waiting_probe: None,
             is_sending: false,
             reachability: GatewayReachability::Reachable,
@@ -98,14 +97,14 @@ impl GatewayQueue {
         if let Some(number) = self.waiting_probe.take() {
             return Some(BusMessage::Probe(number));
         }
-        if (!self.needs_loss_marker && self.waiting_batches.is_empty()) || !self.may_send(now) {
+        if (!self.needs_retry && self.waiting_batches.is_empty()) || !self.may_send(now) {
             return None;
         }
         if let GatewayReachability::Unreachable { last_tried_at, .. } = &mut self.reachability {
             *last_tried_at = now;
         }
-        let after_loss = std::mem::take(&mut self.needs_loss_marker);
-        Some(BusMessage::Batches { after_loss, batches: self.take_batches_for_message() })
+        self.needs_retry = false;
+        Some(BusMessage::Batches(self.take_batches_for_message()))
     }
 
     fn take_batches_for_message(&mut self) -> Vec<Bytes> {
@@ -121,9 +120,8 @@ impl GatewayQueue {
         batches
     }
 
-    /// Drops the waiting batches and schedules a loss marker. Returns their number and total bytes.
+    /// Drops the waiting batches. Returns their number and total bytes.
     fn drop_waiting_batches(&mut self) -> (usize, usize) {
-        self.needs_loss_marker |= !self.waiting_batches.is_empty();
         let dropped = self.backlog_size();
         self.waiting_batches.clear();
         dropped
@@ -181,9 +179,10 @@ impl GatewayQueues {
             }
         };
 
-        let first = !queue.needs_loss_marker && !queue.is_sending;
-        queue.needs_loss_marker = true;
-        // The marker is sent before all waiting batches, so older batches must be dropped.
+        let is_unreachable = queue.reachability != GatewayReachability::Reachable;
+        let first = is_unreachable && !queue.needs_retry && !queue.is_sending;
+        queue.needs_retry |= is_unreachable;
+        // The check that the gap causes covers the older batches too, so they can make room.
         let dropped = queue.drop_waiting_batches();
         self.count_dropped_batches(dropped);
         (rejection, connected && first)
@@ -212,7 +211,7 @@ impl GatewayQueues {
         for (gateway, queue) in &mut self.queues {
             if let Some(message) = queue.take_next_message(now) {
                 queue.is_sending = true;
-                if let BusMessage::Batches { batches, .. } = &message {
+                if let BusMessage::Batches(batches) = &message {
                     self.waiting_batches -= batches.len();
                     self.waiting_bytes -= batches.iter().map(Bytes::len).sum::<usize>();
                 }
@@ -233,6 +232,7 @@ impl GatewayQueues {
         queue.is_sending = false;
         let publish_outcome = match outcome {
             SendOutcome::Received => {
+                queue.needs_retry = false;
                 queue.reachability = GatewayReachability::Reachable;
                 return;
             }
@@ -242,8 +242,7 @@ impl GatewayQueues {
 
         queue.reachability =
             GatewayReachability::Unreachable { publish_outcome, last_tried_at: now };
-        if let BusMessage::Batches { batches, .. } = &outgoing.message {
-            queue.needs_loss_marker = true;
+        if let BusMessage::Batches(batches) = &outgoing.message {
             self.dropped_batches += batches.len() as u64;
         }
         let dropped = queue.drop_waiting_batches();
@@ -264,7 +263,8 @@ impl GatewayQueues {
         self.dropped_batches += self.waiting_batches as u64;
         for gateway in self.queues.values_mut() {
             gateway.drop_waiting_batches();
-            gateway.needs_loss_marker |= std::mem::take(&mut gateway.is_sending);
+            gateway.is_sending = false;
+            gateway.needs_retry = false;
         }
         (self.waiting_batches, self.waiting_bytes) = (0, 0);
     }

@@ -87,10 +87,7 @@ impl SubscriptionState {
         let message = self.mac_key.as_ref().and_then(|key| key.verify_and_remove_mac(payload));
         let Some(message) = message else { return self.report_forged_message() };
         match BusMessage::decode(message) {
-            Ok(BusMessage::Batches { after_loss, batches }) => {
-                if after_loss {
-                    self.queue.report_loss();
-                }
+            Ok(BusMessage::Batches(batches)) => {
                 for batch in batches {
                     // A full queue reports `Lagged` itself.
                     self.queue.push_batch(batch);

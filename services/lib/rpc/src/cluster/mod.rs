@@ -14,8 +14,8 @@
 //! - When the Raft leader dies, the voters elect another in about a second. Callers repeat their
 //!   requests, and each takes effect only once, because it keeps its id.
 //! - Without a Raft quorum, open conversations continue, but no new one is assigned.
-//! - Without Redis, publishers send their events directly to the gateways. A gateway reads from the
-//!   journal whatever the bus has lost.
+//! - Without Redis, publishers send their events directly to the gateways. A gateway notices by
+//!   the numbers of its batches whatever the bus has lost, and reads that from the journal.
 //! - Without the database, senders get `Unavailable` and retry. The first connection that finds a
 //!   new primary closes all others of its process.
 //! - When a failover loses the last events of the journal, their owner tells the gateways, and each

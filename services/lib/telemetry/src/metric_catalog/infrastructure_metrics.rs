@@ -51,9 +51,9 @@ declare_metrics! {
     BUS_PROBE_AGE_SECONDS: Gauge = "frontdesk_bus_probe_age_seconds";
     /// Attempts to reconnect to Redis, as publisher or subscriber.
     BUS_RECONNECTS: Counter = "frontdesk_bus_reconnects_total", labels [REDIS_CONNECTION_SIDE];
-    /// Times the bus reported lost events. The gateway then checks all its conversations.
+    /// Times a gateway noticed lost deliveries. It then checks the conversations of their sender.
     GATEWAY_BUS_LOSSES: Counter = "frontdesk_gateway_bus_losses_total";
-    /// Clients that had missed an event, found by a regular check. They receive it afterwards.
+    /// Clients that had missed an event, found by the check after a loss. They receive it afterwards.
     GATEWAY_GAPS_DETECTED: Counter = "frontdesk_gateway_gaps_detected_total";
     /// Pages of history read for clients that had missed events.
     GATEWAY_HISTORY_PAGES: Counter = "frontdesk_gateway_history_pages_total";

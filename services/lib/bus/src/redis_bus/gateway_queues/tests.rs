@@ -1,4 +1,4 @@
-//! Tests that the queues are bounded, keep the order, and mark every loss.
+//! Tests that the queues are bounded, keep the order, and recover from every failure.
 
 use super::*;
 use crate::conformance::parse_gateway_id;
@@ -38,11 +38,8 @@ fn queues_after_sending(outcome: SendOutcome, now: Instant) -> GatewayQueues {
     queues
 }
 
-fn batches_message(after_loss: bool, batches: &[u32]) -> BusMessage {
-    BusMessage::Batches {
-        after_loss,
-        batches: batches.iter().copied().map(numbered_batch).collect(),
-    }
+fn batches_message(batches: &[u32]) -> BusMessage {
+    BusMessage::Batches(batches.iter().copied().map(numbered_batch).collect())
 }
 
 #[test]
@@ -59,7 +56,7 @@ fn batches_queued_while_sending_share_a_message() {
     assert!(queues.take_sendable_messages(now).is_empty());
     queues.record_outcome(&first, SendOutcome::Received, now);
     assert_eq!(queues.take_dropped_count(), 0);
-    assert_eq!(take_only_message(&mut queues, now).message, batches_message(false, &[1, 2, 3]));
+    assert_eq!(take_only_message(&mut queues, now).message, batches_message(&[1, 2, 3]));
 }
 
 #[test]
@@ -74,9 +71,7 @@ fn oversized_batch_is_sent_alone() {
 
     let mut sizes = Vec::new();
     while let Some(outgoing) = queues.take_sendable_messages(now).pop() {
-        let BusMessage::Batches { batches, .. } = &outgoing.message else {
-            panic!("unexpected probe")
-        };
+        let BusMessage::Batches(batches) = &outgoing.message else { panic!("unexpected probe") };
         sizes.push(batches.iter().map(Bytes::len).collect::<Vec<_>>());
         queues.record_outcome(&outgoing, SendOutcome::Received, now);
     }
@@ -92,13 +87,12 @@ fn gateway_without_subscriber_is_retried_every_second() {
     assert_eq!(queue_numbered(&mut queues, "g1", 1, now), PublishOutcome::NoSubscriber);
     assert!(queues.take_sendable_messages(now).is_empty());
     let later = now + RETRY_INTERVAL;
-    let marker = take_only_message(&mut queues, later);
-    assert_eq!(marker.message, batches_message(true, &[]));
+    let retry = take_only_message(&mut queues, later);
+    assert_eq!(retry.message, batches_message(&[]));
     assert_eq!(queue_numbered(&mut queues, "g1", 2, later), PublishOutcome::NoSubscriber);
-    queues.record_outcome(&marker, SendOutcome::Received, later);
-    // Batches dropped meanwhile need a marker of their own.
+    queues.record_outcome(&retry, SendOutcome::Received, later);
     assert_eq!(queue_numbered(&mut queues, "g1", 3, later), PublishOutcome::Accepted);
-    assert_eq!(take_only_message(&mut queues, later).message, batches_message(true, &[3]));
+    assert_eq!(take_only_message(&mut queues, later).message, batches_message(&[3]));
 }
 
 #[test]
@@ -110,7 +104,7 @@ fn failed_send_affects_only_its_gateway() {
 }
 
 #[test]
-fn lost_connection_drops_batches_and_schedules_loss_marker() {
+fn lost_connection_drops_batches() {
     let now = Instant::now();
     let (mut queues, gateway) = queues_with_one_batch(now);
     queues.take_sendable_messages(now);
@@ -123,7 +117,7 @@ fn lost_connection_drops_batches_and_schedules_loss_marker() {
     );
     queues.mark_connected();
     assert_eq!(queue_numbered(&mut queues, "g1", 3, now), PublishOutcome::Accepted);
-    assert_eq!(take_only_message(&mut queues, now).message, batches_message(true, &[3]));
+    assert_eq!(take_only_message(&mut queues, now).message, batches_message(&[3]));
 }
 
 #[test]
@@ -135,8 +129,7 @@ fn probe_is_sent_first_even_without_subscriber() {
     let probe = take_only_message(&mut queues, now);
     assert_eq!(probe.message, BusMessage::Probe(8));
     queues.record_outcome(&probe, SendOutcome::Received, now);
-    // The gateway listens again, so the marker need not wait.
-    assert_eq!(take_only_message(&mut queues, now).message, batches_message(true, &[]));
+    assert_eq!(queue_numbered(&mut queues, "g1", 1, now), PublishOutcome::Accepted);
 }
 
 #[test]
@@ -172,8 +165,7 @@ fn rejected_batch_drops_older_waiting_batches() {
     let too_large = Bytes::from(vec![0; MAX_WAITING_BYTES]);
     assert_eq!(queues.queue_batch(&gateway, too_large, now).0, PublishOutcome::QueueFull);
     assert_eq!(queue_numbered(&mut queues, "g1", 2, now), PublishOutcome::Accepted);
-    // If batch 0 followed the marker, the loss of batch 1 would go unnoticed.
-    assert_eq!(take_only_message(&mut queues, now).message, batches_message(true, &[2]));
+    assert_eq!(take_only_message(&mut queues, now).message, batches_message(&[2]));
 }
 
 #[derive(Debug, Clone)]
@@ -206,20 +198,15 @@ fn any_step() -> impl Strategy<Value = QueueTestStep> {
 struct CheckedSubscriber {
     published: u32,
     expected: u32,
-    lagged: bool,
 }
 
 impl CheckedSubscriber {
     fn receive_message(&mut self, message: &BusMessage) {
-        let BusMessage::Batches { after_loss, batches } = message else { return };
-        self.lagged |= *after_loss;
+        let BusMessage::Batches(batches) = message else { return };
         for bytes in batches {
             let n = u32::from_be_bytes(bytes[..].try_into().unwrap());
-            assert!(
-                n == self.expected || (self.lagged && n > self.expected),
-                "batches are missing without a loss marker"
-            );
-            (self.expected, self.lagged) = (n + 1, false);
+            assert!(n >= self.expected, "batch {n} is late or repeated");
+            self.expected = n + 1;
         }
     }
 }
@@ -230,7 +217,7 @@ fn check_steps(steps: Vec<QueueTestStep>) {
     let mut now = Instant::now();
     let mut receiver = CheckedSubscriber::default();
     let mut sending = Vec::new();
-    // After a working connection at the end, all markers must have arrived.
+    // After a working connection at the end, the last batch must have arrived.
     let recovery = [Disconnect, Connect, Publish, SendMessages];
     for step in steps.into_iter().chain(recovery) {
         match step {
@@ -272,7 +259,7 @@ fn check_steps(steps: Vec<QueueTestStep>) {
 
 proptest! {
     #[test]
-    fn every_loss_is_followed_by_a_marker(steps in prop::collection::vec(any_step(), 0..60)) {
+    fn batches_keep_their_order_through_failures(steps in prop::collection::vec(any_step(), 0..60)) {
         check_steps(steps);
     }
 }

@@ -1,11 +1,13 @@
 //! Tests with servers that crash, freeze or start late.
 
 use super::{GATEWAY_KEY, TestGateway, connect_bus, connect_bus_with_key, start_live_gateway};
+use crate::conformance::parse_gateway_id;
 use crate::redis_bus::message_mac::ChannelMacKey;
 use crate::testing::RedisServer;
-use crate::{Bus, PublishOutcome, SubscriptionItem};
+use crate::{Bus, NumberedBus, PublishOutcome, SubscriptionItem};
 use bytes::Bytes;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// Checks that the gateway receives `Lagged` and then new batches.
@@ -42,12 +44,22 @@ async fn messages_without_the_gateways_key_are_dropped() {
 
 #[tokio::test]
 async fn frozen_server_is_detected_despite_open_connections() {
-    let (server, bus, mut gateway) = start_live_gateway().await;
+    let server = RedisServer::start();
+    let bus = NumberedBus::new(Arc::new(connect_bus(&server.settings())), parse_gateway_id("s1"));
+    let mut gateway = TestGateway::subscribe_until_live(&bus, "g1").await;
+
     server.pause();
     gateway.wait_until_live_is(false).await;
     gateway.publish_until_outcome(&bus, "lost", PublishOutcome::BusUnavailable).await;
     server.resume();
-    check_delivery_recovers(&bus, &mut gateway).await;
+    gateway.wait_until_live_is(true).await;
+    gateway.publish_until_outcome(&bus, "a", PublishOutcome::Accepted).await;
+
+    // The loss is a gap, or `Lagged` if the gateway had to subscribe again.
+    while let SubscriptionItem::Batch(batch) = gateway.receive_next().await {
+        assert_ne!(batch, "a", "the batch has arrived before the loss was reported");
+    }
+    gateway.expect_delivery(&bus, "b").await;
 }
 
 #[tokio::test]
@@ -61,26 +73,32 @@ async fn bus_starts_while_redis_is_down() {
     check_delivery_recovers(&bus, &mut gateway).await;
 }
 
-/// The gateway's own connection never fails, so only the publisher can report the loss.
+/// The gateway's own connection never fails, so only the numbers can reveal the loss.
 #[tokio::test]
-async fn reconnected_publisher_reports_lagged_before_next_batch() {
+async fn reconnected_publisher_causes_a_gap_before_its_next_batch() {
     let server = RedisServer::start();
-    let publishing_bus = connect_bus(&server.settings());
-    let subscribed_bus = connect_bus(&server.settings());
+    let sender = parse_gateway_id("s1");
+    let publishing_bus =
+        NumberedBus::new(Arc::new(connect_bus(&server.settings())), sender.clone());
+    let subscribed_bus =
+        NumberedBus::new(Arc::new(connect_bus(&server.settings())), parse_gateway_id("g1"));
     let mut gateway = TestGateway::subscribe_until_live(&subscribed_bus, "g1").await;
     gateway.expect_delivery(&publishing_bus, "a").await;
     disconnect_publishers(&server, &gateway, &publishing_bus).await;
     gateway.publish_until_outcome(&publishing_bus, "b", PublishOutcome::Accepted).await;
 
-    // If both arrive together, `Lagged` replaces this batch.
-    while let SubscriptionItem::Batch(batch) = gateway.receive_next().await {
-        assert_ne!(batch, "b", "the batch has arrived before the loss was reported");
+    let mut previous_item = SubscriptionItem::Lagged;
+    loop {
+        let item = gateway.receive_next().await;
+        if item == SubscriptionItem::Batch("b".into()) {
+            break assert_eq!(previous_item, SubscriptionItem::Gap(sender));
+        }
+        previous_item = item;
     }
-    gateway.expect_delivery(&publishing_bus, "c").await;
 }
 
 /// Closes the publishing connections until a publish is refused.
-async fn disconnect_publishers(server: &RedisServer, gateway: &TestGateway, bus: &crate::RedisBus) {
+async fn disconnect_publishers(server: &RedisServer, gateway: &TestGateway, bus: &dyn Bus) {
     let start = Instant::now();
     loop {
         server.run_command::<()>(&["CLIENT", "KILL", "TYPE", "normal"]).unwrap();

@@ -48,12 +48,12 @@ struct TestGateway {
 }
 
 impl TestGateway {
-    fn subscribe(bus: &RedisBus, name: &str) -> Self {
+    fn subscribe(bus: &dyn Bus, name: &str) -> Self {
         let id = parse_gateway_id(name);
         Self { subscription: bus.subscribe_as_gateway(id.clone()), id }
     }
 
-    async fn subscribe_until_live(bus: &RedisBus, name: &str) -> Self {
+    async fn subscribe_until_live(bus: &dyn Bus, name: &str) -> Self {
         let mut gateway = Self::subscribe(bus, name);
         gateway.wait_until_live_is(true).await;
         gateway.receive_until_lagged().await;
@@ -82,16 +82,16 @@ impl TestGateway {
         while self.receive_next().await != batch {}
     }
 
-    fn publish_to_self(&self, bus: &RedisBus, batch: &'static str) -> PublishOutcome {
+    fn publish_to_self(&self, bus: &dyn Bus, batch: &'static str) -> PublishOutcome {
         bus.publish_to_gateway(&self.id, Bytes::from_static(batch.as_bytes()))
     }
 
-    async fn expect_delivery(&mut self, bus: &RedisBus, batch: &'static str) {
+    async fn expect_delivery(&mut self, bus: &dyn Bus, batch: &'static str) {
         self.publish_until_outcome(bus, batch, PublishOutcome::Accepted).await;
         loop {
             match self.receive_next().await {
                 SubscriptionItem::Batch(received) if received == batch => return,
-                SubscriptionItem::Batch(_) => {}
+                SubscriptionItem::Batch(_) | SubscriptionItem::Gap(_) => {}
                 // A loss replaces the batches that wait with it.
                 SubscriptionItem::Lagged => {
                     self.publish_until_outcome(bus, batch, PublishOutcome::Accepted).await
@@ -103,7 +103,7 @@ impl TestGateway {
     /// Publishes the batch until the bus returns `outcome`.
     async fn publish_until_outcome(
         &self,
-        bus: &RedisBus,
+        bus: &dyn Bus,
         batch: &'static str,
         outcome: PublishOutcome,
     ) {
