@@ -12,7 +12,7 @@ use std::sync::Arc;
 pub(crate) struct VoterSettings {
     /// Below 1,000. An id must never be reused for another voter.
     pub(crate) id: u64,
-    /// The name with which the `presence` process starts.
+    /// The name with which the `presence` process or the node starts.
     pub(crate) name: String,
     /// `host:port` of its internal listener.
     pub(crate) address: String,
@@ -26,16 +26,17 @@ pub(crate) struct ClusterSettingsSection {
     /// The address for the other processes. `--internal-listen` overrides it.
     pub(crate) listen: SocketAddr,
     /// `host:port` that other processes use, if it differs from `listen`. `--advertise` overrides
-    /// it.
+    /// it. A process that is listed in `voters` uses its address there by default.
     pub(crate) advertise: String,
     /// Plain HTTP for `/livez`, `/readyz`, `/metrics` and the debug pages. `--health-listen`
     /// overrides it. Without it, a process of a cluster serves none of them, and `frontdesk dev`
     /// uses a free loopback port.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) health_listen: Option<SocketAddr>,
-    /// The `presence` processes of the first start: 1, 3 or 5. Do not change them later.
+    /// The `presence` processes or nodes that vote at the first start: 1, 3 or 5. Do not change them
+    /// later.
     pub(crate) voters: Vec<VoterSettings>,
-    /// A `presence` process that is no voter adds itself to the group when it starts.
+    /// A `presence` process or a node that is no voter adds itself to the group when it starts.
     pub(crate) auto_join: bool,
     /// How long a stop waits for other processes to take over this one's shards.
     pub(crate) drain_seconds: u64,
@@ -66,11 +67,17 @@ impl Default for ClusterSettingsSection {
 impl ClusterSettingsSection {
     /// The address that other processes use. `listen_address` is the listener's actual address.
     pub(crate) fn advertised_address(&self, listen_address: SocketAddr) -> Arc<str> {
-        if self.advertise.is_empty() {
-            Arc::from(listen_address.to_string())
-        } else {
-            Arc::from(self.advertise.as_str())
+        if !self.advertise.is_empty() {
+            return Arc::from(self.advertise.as_str());
         }
+        match self.own_founder_entry() {
+            Some(founder) => Arc::from(founder.address.as_str()),
+            None => Arc::from(listen_address.to_string()),
+        }
+    }
+
+    pub(crate) fn own_founder_entry(&self) -> Option<&VoterSettings> {
+        self.voters.iter().find(|voter| voter.name == self.name)
     }
 
     pub(crate) fn voter_addresses(&self) -> Vec<Arc<str>> {

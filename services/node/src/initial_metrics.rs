@@ -1,7 +1,7 @@
 //! Decides which metrics a process shows at 0 before it has recorded anything.
 
 use crate::process_role::ProcessRole::{
-    self, Assistant, Courier, Desk, Gateway, Presence, Queueing, Routing, Sessions,
+    self, Assistant, Courier, Desk, Gateway, Node, Presence, Queueing, Routing, Sessions,
 };
 use frontdesk_telemetry::metric_catalog::{Metric, MetricKind};
 
@@ -16,7 +16,7 @@ pub(crate) fn metric_starts_at_zero(metric: &Metric, role: Option<ProcessRole>) 
     let part = name.split('_').next().unwrap_or(name);
 
     let needs_measurement = metric.kind == MetricKind::Gauge && MEASURED_PARTS.contains(&part);
-    !needs_measurement && role.is_none_or(|role| role_records_part(role, part))
+    !needs_measurement && role.is_none_or(|role| role == Node || role_records_part(role, part))
 }
 
 /// A part that is not listed belongs to every role, so a new metric is never missing.

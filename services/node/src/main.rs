@@ -98,6 +98,7 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
             Err(error) => print_error_and_return_code("settings", &error, EXIT_USAGE),
             Ok(settings) => result_to_exit_code("dev", dev::run_dev(settings, &args).await),
         },
+        FrontdeskCommand::Node(args) => run_role(ProcessRole::Node, &args).await,
         FrontdeskCommand::Gateway(args) => run_role(ProcessRole::Gateway, &args).await,
         FrontdeskCommand::Sessions(args) => run_role(ProcessRole::Sessions, &args).await,
         FrontdeskCommand::Presence(args) => run_role(ProcessRole::Presence, &args).await,

@@ -24,7 +24,7 @@ pub(crate) const ERASURE_LOG_FOLDER: &str = "erasures";
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct FrontdeskSettings {
-    /// The folder for data. In a cluster, `presence` processes need one, and `assistant` processes
+    /// The folder for data. In a cluster, voters need one, and nodes and `assistant` processes
     /// download their model into it.
     pub(crate) data: PathBuf,
     /// The domain and the certificate of `frontdesk serve`.

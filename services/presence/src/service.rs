@@ -130,6 +130,18 @@ impl PresenceService {
         }
     }
 
+    /// Spares the group an election. Call it before a planned stop, while the other voters can still
+    /// reach this one.
+    pub async fn resign_leadership(&self) {
+        if let Err(error) = self.group.hand_over_leadership().await {
+            tracing::warn!(
+                event = "presence.leadership_transfer_failed",
+                %error,
+                "failed to transfer Raft leadership, stopping anyway"
+            );
+        }
+    }
+
     /// Stops the tasks, then the group, and closes its files.
     pub async fn shutdown(&self) {
         self.tasks.stop().await;

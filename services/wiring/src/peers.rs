@@ -1,5 +1,8 @@
-//! How a role reaches the others: directly if they run in this process, and otherwise through the
+//! How a role reaches the others: directly on one machine, and otherwise through the clients of the
 //! cluster. Either way, each call gets the deadline of its declaration here.
+//!
+//! A process of a cluster uses those clients for its own roles too, because another node may own the
+//! shard. If the target turns out to be this process, the channel skips the network.
 
 use frontdesk_desk_rpc::assistant::Assistant;
 use frontdesk_desk_rpc::courier::CourierCalls;
@@ -16,9 +19,10 @@ use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_rpc::{ClusterClient, RemotePresence, RemoteSessions};
 use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::changes::ChangeFeed;
 use std::sync::Arc;
 
-/// A role that starts here enters itself. An empty place gets a client of the cluster at its first
+/// On one machine, each role enters itself. An empty place gets a client of the cluster at its first
 /// use, so a simulation can fill it with a stand-in before.
 #[derive(Default)]
 pub struct Peers {
@@ -44,6 +48,13 @@ impl Peers {
         self.statistics = Some(desk.clone());
         self.visitor_data = Some(desk.clone());
         self.desk = Some(desk);
+    }
+
+    /// Has no effect in a cluster.
+    pub(crate) fn enter_role(&mut self, enter: impl FnOnce(&mut Self)) {
+        if self.cluster.is_none() {
+            enter(self);
+        }
     }
 
     fn cluster(&self) -> Arc<ClusterClient> {
@@ -114,7 +125,7 @@ impl Peers {
 
     /// One client serves all parts of the desk, because it holds the process's change feed.
     fn connect_desk(&mut self) -> Arc<RemoteDesk> {
-        let desk = Arc::new(RemoteDesk::new(self.cluster()));
+        let desk = Arc::new(RemoteDesk::new(self.cluster(), ChangeFeed::default()));
         self.set_whole_desk(desk.clone());
         desk
     }

@@ -12,6 +12,7 @@ use frontdesk_courier::{
 use frontdesk_desk::{ConnectedDesk, DESK_SCHEMAS, DeskDeps, StandaloneDesk};
 use frontdesk_desk_rpc::assistant::Assistant;
 use frontdesk_desk_rpc::desk_api::DeskApi;
+use frontdesk_desk_rpc::remote_desk::RemoteDesk;
 use frontdesk_desk_rpc::serving::{serve_courier, serve_desk};
 use frontdesk_desk_store::attachments::AttachmentStore;
 use frontdesk_desk_store::desk::{DeskDatabase, Schema};
@@ -61,7 +62,7 @@ impl Wiring {
             self.tasks.spawn_restarting("sessions.gateway_cleanup", cleanup);
         }
 
-        self.peers.sessions = Some(sessions.clone());
+        self.peers.enter_role(|peers| peers.sessions = Some(sessions.clone()));
         self.shard_hosts.push((NodeRole::Sessions, sessions.clone()));
         self.serve(|services| services.add_sessions(sessions.clone()));
         let stopping = sessions.clone();
@@ -92,7 +93,7 @@ impl Wiring {
         };
         let (queueing, tasks) = frontdesk_queueing::start_queueing(deps, settings);
 
-        self.peers.queueing = Some(queueing.clone());
+        self.peers.enter_role(|peers| peers.queueing = Some(queueing.clone()));
         self.shard_hosts.push((NodeRole::Queueing, queueing.clone()));
         self.serve(|services| services.add_queueing(queueing.clone()));
         self.on_stop(async move { tasks.stop().await });
@@ -110,14 +111,15 @@ impl Wiring {
         };
         let (routing, tasks) = frontdesk_routing::start_routing(deps, settings);
 
-        self.peers.routing = Some(routing.clone());
+        self.peers.enter_role(|peers| peers.routing = Some(routing.clone()));
         self.shard_hosts.push((NodeRole::Routing, routing.clone()));
         self.serve(|services| services.add_routing(routing.clone()));
         self.on_stop(async move { tasks.stop().await });
         routing
     }
 
-    /// `open_desk_api` completes it.
+    /// In a cluster, call it before any other role starts, because they all follow the desk's
+    /// change feed. `open_desk_api` completes it.
     pub fn start_desk(
         &mut self,
         service: Arc<StandaloneDesk>,
@@ -125,6 +127,9 @@ impl Wiring {
     ) -> ConnectedDesk {
         if let Some(cluster) = &self.peers.cluster {
             service.change_feed().announce_to(cluster.clone());
+            // The other roles keep the client's caches, which outlast a failure of the database.
+            let client = RemoteDesk::new(cluster.clone(), service.change_feed().clone());
+            self.peers.set_whole_desk(Arc::new(client));
         }
         let deps = DeskDeps {
             service,
@@ -136,9 +141,11 @@ impl Wiring {
         };
         let desk = ConnectedDesk::new(deps);
 
-        self.peers.desk = Some(desk.service.clone());
-        self.peers.statistics = Some(desk.statistics.clone());
-        self.peers.visitor_data = Some(desk.visitor_data.clone());
+        self.peers.enter_role(|peers| {
+            peers.desk = Some(desk.service.clone());
+            peers.statistics = Some(desk.statistics.clone());
+            peers.visitor_data = Some(desk.visitor_data.clone());
+        });
         desk
     }
 
@@ -148,7 +155,7 @@ impl Wiring {
         let api: Arc<dyn DeskApi> =
             desk.start(self.peers.courier(), self.peers.assistant(), &self.tasks);
 
-        self.peers.desk_api = Some(api.clone());
+        self.peers.enter_role(|peers| peers.desk_api = Some(api.clone()));
         self.serve(|services| {
             serve_desk(services, desk.service, api, desk.statistics, desk.visitor_data)
         });
@@ -158,7 +165,7 @@ impl Wiring {
         let desk = self.peers.desk();
         let assistant = Arc::new(AssistantService::with_built_in_model(desk, outbound, model));
 
-        self.peers.assistant = Some(assistant.clone());
+        self.peers.enter_role(|peers| peers.assistant = Some(assistant.clone()));
         self.serve(|services| services.add_service(<dyn Assistant>::into_service(assistant)));
     }
 
@@ -181,7 +188,7 @@ impl Wiring {
         };
         let courier = frontdesk_courier::start_courier(deps, settings)?;
 
-        self.peers.courier = Some(courier.calls());
+        self.peers.enter_role(|peers| peers.courier = Some(courier.calls()));
         self.shard_hosts.push((NodeRole::Courier, courier.shard_host()));
         self.serve(|services| serve_courier(services, courier.calls()));
         self.on_stop(courier.stop());

@@ -3,13 +3,19 @@
 use crate::number_repeats::number_repeat_job;
 use crate::observer_relay::ObserverRelay;
 use crate::peers::Peers;
-use frontdesk_bus::{Bus, FallbackBus, LocalBus, NumberedBus, SendDirectlyFn};
+use frontdesk_bus::Bus;
+use frontdesk_bus::FallbackBus;
+use frontdesk_bus::LocalBus;
+use frontdesk_bus::NumberedBus;
+use frontdesk_bus::SendDirectlyFn;
+use frontdesk_bus::OwnGatewayBus;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_desk_rpc::change_polling::poll_change_log;
+use frontdesk_presence::PresenceService;
 use frontdesk_rpc::{
-    ChannelPool, ClusterClient, ClusterSettings, DirectDeliverySender, LocalRoles, ShardHost,
-    follow_placement,
+    ChannelPool, ClusterClient, ClusterSettings, DirectDeliverySender, LocalRoles, OwnServices,
+    ShardHost, follow_placement,
 };
 use frontdesk_runtime::clock::Clock;
 use frontdesk_runtime::{Supervisor, with_clone};
@@ -34,6 +40,9 @@ pub struct Wiring {
     /// Tasks that call the roles, and therefore stop before them.
     pub(crate) tasks: Supervisor,
     services: LocalRoles,
+    own_services: Option<OwnServices>,
+    /// Set on a node that is also a voter of the presence group.
+    voter: Option<Arc<PresenceService>>,
     /// In the order of the starts.
     role_stops: Vec<BoxFuture<'static, ()>>,
 }
@@ -49,6 +58,8 @@ impl Wiring {
             shard_hosts: Vec::new(),
             tasks: Supervisor::new(),
             services: LocalRoles::default(),
+            own_services: None,
+            voter: None,
             role_stops: Vec::new(),
         }
     }
@@ -57,6 +68,7 @@ impl Wiring {
         settings: ClusterSettings,
         channels: Arc<ChannelPool>,
     ) -> (Self, Arc<ClusterClient>) {
+        channels.set_own_address(settings.address.clone());
         let (cluster, tasks) = ClusterClient::start_client(settings, channels);
 
         let mut wiring = Self::new(cluster.own_node_id().clone(), cluster.cluster_clock());
@@ -88,15 +100,24 @@ impl Wiring {
             self.tasks.spawn_job(number_repeat_job(numbered.clone(), cluster));
         }
         self.bus = numbered;
+        if cluster.has_role(NodeRole::Gateway) && cluster.has_role(NodeRole::Sessions) {
+            self.bus = Arc::new(OwnGatewayBus::new(self.node.clone(), bus.clone()));
+        }
         bus
+    }
+
+    /// Serves a voter of the presence group beside the other roles, and stops it after them.
+    pub fn host_voter(&mut self, voter: Arc<PresenceService>) {
+        self.serve(|services| voter.presence_group().register_voter_services(services));
+        self.voter = Some(voter);
     }
 
     pub fn bus(&self) -> &Arc<dyn Bus> {
         &self.bus
     }
 
-    /// Offers a role to the other processes, if there are any.
-    pub(crate) fn serve(&mut self, add: impl FnOnce(LocalRoles) -> LocalRoles) {
+    /// Offers a service to the processes of the cluster, if there is one.
+    pub fn serve(&mut self, add: impl FnOnce(LocalRoles) -> LocalRoles) {
         if self.peers.cluster.is_some() {
             self.services = add(std::mem::take(&mut self.services));
         }
@@ -120,6 +141,7 @@ impl Wiring {
                 let following = follow_placement(cluster.clone(), *role, host.clone());
                 self.tasks.spawn_vital("cluster.placement", following);
             }
+            self.own_services = Some(self.services.serve_within_process(cluster.channel_pool()));
         }
         std::mem::take(&mut self.services)
     }
@@ -146,6 +168,13 @@ impl Wiring {
         for tasks in &self.peers.client_tasks {
             tasks.stop().await;
         }
+
+        // The voter stops last, because the steps above may need it for a quorum.
+        if let Some(voter) = &self.voter {
+            voter.resign_leadership().await;
+            voter.shutdown().await;
+        }
+        drop(self.own_services);
     }
 }
 

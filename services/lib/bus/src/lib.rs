@@ -10,21 +10,19 @@ pub mod conformance;
 mod fallback;
 mod local_bus;
 mod numbering;
+mod own_gateway;
 mod redis_bus;
 mod route_status;
 mod subscription_queue;
 #[cfg(test)]
 mod testing;
 
-pub use redis_bus::fuzzing;
+pub use redis_bus::{fuzzing, FindDeliveryKeyFn, RedisBus, RedisServerStatus, RedisSettings, RedisSettingsError, read_redis_status};
 
 pub use fallback::{FallbackBus, SendDirectlyFn};
 pub use local_bus::LocalBus;
 pub use numbering::{NUMBER_REPEAT_INTERVAL, NumberedBus};
-pub use redis_bus::{
-    FindDeliveryKeyFn, RedisBus, RedisServerStatus, RedisSettings, RedisSettingsError,
-    read_redis_status,
-};
+pub use own_gateway::OwnGatewayBus;
 pub use route_status::GatewayRouteStatus;
 
 use async_trait::async_trait;

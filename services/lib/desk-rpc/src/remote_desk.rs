@@ -80,8 +80,8 @@ impl HasChangeFeed for RemoteDesk {
 }
 
 impl RemoteDesk {
-    pub fn new(cluster: Arc<ClusterClient>) -> Self {
-        let feed = ChangeFeed::default();
+    /// A process that runs a desk passes that desk's feed.
+    pub fn new(cluster: Arc<ClusterClient>, feed: ChangeFeed) -> Self {
         let sites = ChangeCache::new(&feed, &[Settings], MAX_CACHED);
         let accounts = ChangeCache::new(&feed, &[Accounts, SignIns], MAX_CACHED);
         let api_keys =

@@ -1,8 +1,9 @@
-//! Serves the roles of this process to other processes.
+//! Serves the roles of this process to all processes of the cluster, including itself.
 
 use crate::api::voter::{GroupUpdateStreamFn, Voter};
-use crate::calls::{MAX_MESSAGE_BYTES, RoleService};
+use crate::calls::{MAX_MESSAGE_BYTES, OwnServices, RoleService};
 use crate::change_feed::ChangeListener;
+use crate::cluster::ChannelPool;
 use crate::direct_deliveries::direct_delivery_service;
 
 use crate::api::process::ProcessCalls;
@@ -86,6 +87,11 @@ impl LocalRoles {
     pub fn add_other_services(mut self, add: impl FnOnce(Routes) -> Routes) -> Self {
         self.routes = add(self.routes);
         self
+    }
+
+    /// Answers the calls that this process sends to its own address through `channels`.
+    pub fn serve_within_process(&self, channels: &ChannelPool) -> OwnServices {
+        channels.serve_own_address(self.routes.clone())
     }
 
     pub fn into_routes(self) -> Routes {

@@ -32,6 +32,7 @@ pub(crate) use stored_data::{
 pub(crate) use webhooks::WebhooksCommand;
 
 use crate::process_role::ProcessRole;
+use clap::builder::ArgPredicate;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::identity::page_origins::OriginRule;
@@ -53,6 +54,8 @@ pub(crate) enum FrontdeskCommand {
     Serve(ServeArgs),
     /// Try Frontdesk on this machine, with a demo shop, demo accounts and a mailbox.
     Dev(DevArgs),
+    /// Run a node of a cluster, which has all roles. Three nodes are highly available.
+    Node(RoleProcessArgs),
     /// Run a gateway: it accepts the connections of browsers and apps.
     Gateway(RoleProcessArgs),
     /// Run a sessions process: it stores and orders the messages of conversations.
@@ -234,29 +237,40 @@ pub(crate) struct ClusterUpArgs {
     /// all use free ports.
     #[arg(long, value_name = "PORT", default_value_t = 8080)]
     pub(crate) base_port: u16,
-    /// Number of presence processes: 1, 3 or 5.
+    /// Number of nodes, each of which runs all roles. With it, the other numbers are 0 by default.
+    #[arg(long, value_name = "N")]
+    pub(crate) nodes: Option<u16>,
+    /// Number of presence processes: 1, 3 or 5. With 0, the first three nodes are the voters.
     #[arg(long, value_name = "N", default_value_t = 3)]
+    #[arg(default_value_if("nodes", ArgPredicate::IsPresent, "0"))]
     pub(crate) presence: u16,
     /// Number of sessions processes.
     #[arg(long, value_name = "N", default_value_t = 2)]
+    #[arg(default_value_if("nodes", ArgPredicate::IsPresent, "0"))]
     pub(crate) sessions: u16,
     /// Number of gateways.
     #[arg(long, value_name = "N", default_value_t = 2)]
+    #[arg(default_value_if("nodes", ArgPredicate::IsPresent, "0"))]
     pub(crate) gateways: u16,
     /// Number of queueing processes.
     #[arg(long, value_name = "N", default_value_t = 2)]
+    #[arg(default_value_if("nodes", ArgPredicate::IsPresent, "0"))]
     pub(crate) queueing: u16,
     /// Number of courier processes.
     #[arg(long, value_name = "N", default_value_t = 1)]
+    #[arg(default_value_if("nodes", ArgPredicate::IsPresent, "0"))]
     pub(crate) couriers: u16,
     /// Number of assistant processes.
     #[arg(long, value_name = "N", default_value_t = 1)]
+    #[arg(default_value_if("nodes", ArgPredicate::IsPresent, "0"))]
     pub(crate) assistants: u16,
     /// Number of routing processes.
     #[arg(long, value_name = "N", default_value_t = 2)]
+    #[arg(default_value_if("nodes", ArgPredicate::IsPresent, "0"))]
     pub(crate) routing: u16,
     /// Number of desk processes.
     #[arg(long, value_name = "N", default_value_t = 1)]
+    #[arg(default_value_if("nodes", ArgPredicate::IsPresent, "0"))]
     pub(crate) desks: u16,
     #[command(flatten)]
     pub(crate) accounts: DemoAccountsArgs,

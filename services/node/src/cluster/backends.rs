@@ -4,11 +4,12 @@ use super::error::ClusterRoleError;
 use super::role_process::RoleProcess;
 use crate::desk_schemas::all_desk_schemas;
 use crate::keys::encryption_reload::EncryptionKeyReloader;
+use crate::process_role::ProcessRole;
 use frontdesk_desk_store::attachments::{AttachmentStore, MigratingAttachments};
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_desk_store::postgres::PostgresAttachments;
 use frontdesk_desk_store::s3::S3Attachments;
-use frontdesk_store::postgres::{PostgresOpenError, PostgresSettings};
+use frontdesk_store::postgres::{PostgresJournal, PostgresOpenError, PostgresSettings};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -19,21 +20,52 @@ const DATABASE_WAIT_LIMIT: Duration = Duration::from_secs(60);
 /// Pause between two attempts.
 const DATABASE_RETRY_DELAY: Duration = Duration::from_secs(1);
 
+/// Each store is open if a role of the process uses it. The roles of a node share them.
+#[derive(Default)]
+pub(super) struct MemberStorage {
+    pub(super) journal: Option<Arc<PostgresJournal>>,
+    pub(super) desk_tables: Option<DeskDatabase>,
+    pub(super) files: Option<Arc<dyn AttachmentStore>>,
+}
+
+impl MemberStorage {
+    /// `None` if the process is asked to stop meanwhile.
+    pub(super) async fn open_for_roles(
+        process: &mut RoleProcess,
+    ) -> Result<Option<Self>, ClusterRoleError> {
+        let mut storage = Self::default();
+        if process.role.includes(ProcessRole::Sessions) {
+            let open = async |settings: &_| PostgresJournal::open(settings).await.map(Arc::new);
+            let Some(journal) = open_when_postgres_is_reachable(process, open).await? else {
+                return Ok(None);
+            };
+            storage.journal = Some(journal);
+        }
+        if process.role.uses_desk_tables() {
+            let Some(tables) = open_desk_store(process).await? else { return Ok(None) };
+            storage.desk_tables = Some(tables);
+        }
+        if process.role.uses_files() {
+            let Some(files) = open_attachment_store(process).await? else { return Ok(None) };
+            storage.files = Some(files);
+        }
+        Ok(Some(storage))
+    }
+}
+
 /// Opens a store, and waits while the database is unreachable. `None` if the process is asked to
 /// stop meanwhile.
-pub(super) async fn open_when_postgres_is_reachable<T>(
+async fn open_when_postgres_is_reachable<T>(
     process: &mut RoleProcess,
     open: impl AsyncFn(&PostgresSettings) -> Result<T, PostgresOpenError>,
 ) -> Result<Option<T>, ClusterRoleError> {
     let mut settings = process.settings.postgres.clone();
     settings.active_format = frontdesk_rpc::active_format();
-    tokio::select! {
-        opened = retry_while_postgres_unreachable(DATABASE_WAIT_LIMIT, || open(&settings)) => Ok(Some(opened?)),
-        () = process.wait_for_stop_signal() => Ok(None),
-    }
+    let opening = retry_while_postgres_unreachable(DATABASE_WAIT_LIMIT, || open(&settings));
+    Ok(process.wait_for_stop_signal_or(opening).await.transpose()?)
 }
 
-pub(super) async fn open_desk_store(
+async fn open_desk_store(
     process: &mut RoleProcess,
 ) -> Result<Option<DeskDatabase>, ClusterRoleError> {
     let secret = process.settings.encryption.required_secret()?;
@@ -57,7 +89,7 @@ pub(super) async fn open_desk_store(
 
 /// Opens the store of uploaded files. This is the database or, if configured, an object store.
 /// Older files are then still read from the database.
-pub(super) async fn open_attachment_store(
+async fn open_attachment_store(
     process: &mut RoleProcess,
 ) -> Result<Option<Arc<dyn AttachmentStore>>, ClusterRoleError> {
     let bucket = process.settings.attachments.s3.as_ref().map(S3Attachments::open).transpose()?;

@@ -44,4 +44,6 @@ pub(crate) enum ClusterRoleError {
     Id(#[from] InvalidId),
     #[error(transparent)]
     Version(#[from] VersionMismatch),
+    #[error("the group has removed this voter and added it again with the id {0}: start it again")]
+    NewVoterId(frontdesk_rpc::api::voter::VoterId),
 }

@@ -1,13 +1,16 @@
-//! Runs the role `gateway`: it accepts client connections and calls the other roles.
+//! Runs the gateway of a member: it accepts client connections and calls the other roles.
 
-use super::backends::open_attachment_store;
+use super::backends::MemberStorage;
 use super::error::ClusterRoleError;
-use super::readiness::{check_all_shards_owned, check_cluster_joined};
-use super::role_process::RoleProcess;
+use super::readiness::{
+    check_all_shards_owned, cluster_joined_readiness_check, only_until_first_success, require_both,
+};
+use super::role_process::{ClusterMember, RoleProcess};
 use crate::gateway_attachments::GatewayAttachments;
 use crate::keys;
+use crate::process_role::ProcessRole;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_gateway::{Gateway, RunningGateway};
+use frontdesk_gateway::{Gateway, GatewayDeps, ReadinessCheck, RunningGateway};
 use frontdesk_rpc::ClusterClient;
 use frontdesk_rpc::api::cluster_view::ClusterView;
 use frontdesk_runtime::supervision::check_tasks_are_running;
@@ -15,18 +18,41 @@ use futures::FutureExt as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
-    let Some(files) = open_attachment_store(&mut process).await? else { return Ok(()) };
-    let mut member = process.join_cluster(NodeRole::Gateway).await?;
-    let cluster = member.cluster.clone();
+/// A gateway that does not listen yet.
+pub(super) struct ConnectedGateway {
+    deps: GatewayDeps,
+    cluster: Arc<ClusterClient>,
+    draining: Arc<AtomicBool>,
+}
 
+/// `None` if the process has no gateway. Call it after the start of the other roles.
+pub(super) fn connect_gateway(
+    process: &RoleProcess,
+    member: &mut ClusterMember,
+    storage: &MemberStorage,
+) -> Option<ConnectedGateway> {
+    let files = storage.files.clone().filter(|_| process.role.includes(ProcessRole::Gateway))?;
+    let cluster = member.cluster.clone();
     let draining = Arc::new(AtomicBool::new(false));
-    member.readiness = gateway_readiness_check(&cluster, draining.clone());
-    member.pages = member.pages.with_connections_pages(&process.gateway_inspector);
+
+    let view_source = cluster.clone();
+    member.require_for_readiness(Arc::new(move || {
+        std::future::ready(check_all_shards_owned(&view_source, NodeRole::Sessions)).boxed()
+    }));
+    member.readiness = gateway_readiness_check(member, draining.clone());
+    member.add_pages(|pages| pages.with_connections_pages(&process.gateway_inspector));
+
     let files = Arc::new(GatewayAttachments(files));
     let deps = member.wiring.connect_gateway(files, member.readiness.clone());
-    let (wiring, listeners) = process.serve_member(member).await?;
+    Some(ConnectedGateway { deps, cluster, draining })
+}
 
+/// Serves clients until a stop signal or `other_reason`, and then sends them to other gateways.
+pub(super) async fn serve_clients<T>(
+    process: &mut RoleProcess,
+    ConnectedGateway { deps, cluster, draining }: ConnectedGateway,
+    other_reason: impl Future<Output = T>,
+) -> Result<Option<T>, ClusterRoleError> {
     let mut settings = process.settings.gateway.clone();
     keys::load_configured_token_keys(&mut settings)
         .map_err(|error| ClusterRoleError::Settings(error.to_string()))?;
@@ -34,51 +60,40 @@ pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterR
     process.gateway_inspector.get_or_init(|| gateway.inspector());
     let _keys = keys::reload_keys_on_change(gateway.token_keyring(), &process.settings.gateway);
 
-    tokio::select! {
-        () = process.wait_for_stop_signal() => {
+    tokio::pin!(other_reason);
+    let reason = tokio::select! {
+        reason = process.wait_for_stop_signal_or(&mut other_reason) => {
             draining.store(true, Ordering::Relaxed);
-            tokio::select! {
-                () = gateway.drain() => {}
-                // A second signal stops the gateway at once.
-                () = process.wait_for_stop_signal() => {}
-            }
+            // A second signal stops the gateway at once.
+            process.wait_for_stop_signal_or(gateway.drain()).await;
+            reason
         }
         // After draining, the gateway accepts no new clients but runs until it is stopped.
-        () = drain_when_operator_asks(&cluster, &gateway, &draining) => process.wait_for_stop_signal().await,
-    }
+        () = drain_when_operator_asks(&cluster, &gateway, &draining) => {
+            process.wait_for_stop_signal_or(&mut other_reason).await
+        }
+    };
 
     gateway.stop().await;
-    wiring.stop(process.drain_timeout()).await;
-    listeners.stop().await;
-    Ok(())
+    Ok(reason)
 }
 
 /// Whether this gateway can serve clients.
 ///
-/// At the start every shard must have an owner. Later a missing owner does not make the gateway
-/// unready: it affects all gateways equally and recovers by itself.
-fn gateway_readiness_check(
-    cluster: &Arc<ClusterClient>,
-    draining: Arc<AtomicBool>,
-) -> frontdesk_gateway::ReadinessCheck {
-    let has_joined = cluster.watch_joined();
-    let cluster = cluster.clone();
-    let has_been_ready = AtomicBool::new(false);
-    Arc::new(move || {
-        let is_ready = || {
-            if draining.load(Ordering::Relaxed) {
-                return Err("this gateway is draining".into());
-            }
-            check_tasks_are_running()?;
-            check_cluster_joined(&has_joined)?;
-            if !has_been_ready.load(Ordering::Relaxed) {
-                check_all_shards_owned(&cluster, NodeRole::Sessions)?;
-                has_been_ready.store(true, Ordering::Relaxed);
-            }
-            Ok(())
+/// At the start, all checks of the member must pass: every shard has an owner, and a node also
+/// reads the journal and has caught up with the other voters. Later these do not make the gateway
+/// unready. They fail for all gateways alike, so a load balancer would cut off the open chats.
+fn gateway_readiness_check(member: &ClusterMember, draining: Arc<AtomicBool>) -> ReadinessCheck {
+    let is_serving: ReadinessCheck = Arc::new(move || {
+        let result = if draining.load(Ordering::Relaxed) {
+            Err("this gateway is draining".into())
+        } else {
+            check_tasks_are_running()
         };
-        std::future::ready(is_ready()).boxed()
-    })
+        std::future::ready(result).boxed()
+    });
+    let is_member = require_both(is_serving, cluster_joined_readiness_check(&member.cluster));
+    require_both(is_member, only_until_first_success(member.readiness.clone()))
 }
 
 /// Waits until an operator drains this process, then moves all clients to other gateways.

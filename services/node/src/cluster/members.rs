@@ -1,96 +1,104 @@
-//! Runs the roles that only other processes call. Each opens its storage, joins the cluster, and
-//! serves until a signal stops it.
+//! Runs a member of the cluster: a process with one role other than `presence`, or a node with all
+//! roles. It opens its storage, joins the cluster, and serves until a signal stops it.
+//!
+//! A small team does not need a process for each role, and pays for every hop between them. Three
+//! nodes give it the same availability. A node joins once, with all its roles, so it has one
+//! heartbeat, and its roles share the database pools and the connections to Redis. To the rest of
+//! the cluster it looks like seven members at one address, so both kinds of process can be mixed.
+//!
+//! No step of the start waits for the presence group, because the group has no quorum until a second
+//! node serves its voter. The roles simply own no shards until then, and the node is not ready.
+//!
+//! The stop goes from the outside in. The gateway sends its clients to other gateways, the roles
+//! hand their shards over, and the node leaves the cluster. Its voter stops last, because these
+//! steps may need it for a quorum. If a vital task of any role fails, the whole process exits, and
+//! the other nodes take over as after a crash.
 
-use super::backends::{open_attachment_store, open_desk_store, open_when_postgres_is_reachable};
+use super::backends::MemberStorage;
 use super::error::ClusterRoleError;
-use super::readiness::check_cluster_joined;
-use super::role_process::RoleProcess;
-use crate::health_listener::check_journal_is_readable;
+use super::gateway::{connect_gateway, serve_clients};
+use super::presence::{HostedVoter, NodeVote};
+use super::readiness::journal_readiness_check;
+use super::role_process::{ClusterMember, RoleProcess};
 use crate::operator_identity::current_operator;
+use crate::process_role::ProcessRole;
 use frontdesk_assistant::BuiltInModel;
-use frontdesk_core::presence::NodeRole;
 use frontdesk_desk::StandaloneDesk;
-use frontdesk_gateway::ReadinessCheck;
-use frontdesk_rpc::ClusterClient;
-use frontdesk_store::postgres::PostgresJournal;
-use futures::FutureExt as _;
 use std::sync::Arc;
 
-pub(super) async fn run_sessions(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
-    let open = async |settings: &_| PostgresJournal::open(settings).await.map(Arc::new);
-    let Some(journal) = open_when_postgres_is_reachable(&mut process, open).await? else {
-        return Ok(());
+pub(super) async fn run_member(process: &mut RoleProcess) -> Result<(), ClusterRoleError> {
+    let Some(storage) = MemberStorage::open_for_roles(process).await? else { return Ok(()) };
+    let desk = set_up_desk(process, &storage).await?;
+    let Some(vote) = NodeVote::determine(process).await? else { return Ok(()) };
+
+    let mut member = process.join_cluster().await?;
+    let voter = HostedVoter::start(process, &mut member, vote).await?;
+    start_roles(process, &mut member, &storage, desk).await?;
+    let gateway = connect_gateway(process, &mut member, &storage);
+    let (wiring, listeners) = process.serve_member(member).await?;
+
+    let new_voter_id = match gateway {
+        Some(gateway) => serve_clients(process, gateway, voter.wait_for_new_id()).await?,
+        None => process.wait_for_stop_signal_or(voter.wait_for_new_id()).await,
     };
 
-    let mut member = process.join_cluster(NodeRole::Sessions).await?;
-    let settings = &process.settings.sessions;
-    let sessions = member.wiring.start_sessions(settings, journal.clone(), &[]).await?;
-    member.pages = member.pages.with_sessions_pages(&sessions);
-    member.readiness = sessions_readiness_check(&member.cluster, journal.clone());
-
-    process.serve_until_stop_signal(member).await?;
-    journal.close().await;
-    Ok(())
-}
-
-fn sessions_readiness_check(
-    cluster: &ClusterClient,
-    journal: Arc<PostgresJournal>,
-) -> ReadinessCheck {
-    let has_joined = cluster.watch_joined();
-    Arc::new(move || {
-        let joined = check_cluster_joined(&has_joined);
-        let journal = journal.clone();
-        async move {
-            joined?;
-            check_journal_is_readable(&*journal).await
-        }
-        .boxed()
-    })
-}
-
-pub(super) async fn run_queueing(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
-    let mut member = process.join_cluster(NodeRole::Queueing).await?;
-    let queueing = member.wiring.start_queueing(&process.settings.queueing);
-    member.pages = member.pages.with_queueing_pages(&queueing, member.cluster.cluster_clock());
-    process.serve_until_stop_signal(member).await
-}
-
-pub(super) async fn run_routing(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
-    let mut member = process.join_cluster(NodeRole::Routing).await?;
-    member.wiring.start_routing(&process.settings.routing);
-    process.serve_until_stop_signal(member).await
+    wiring.stop(process.drain_timeout()).await;
+    listeners.stop().await;
+    if let Some(journal) = &storage.journal {
+        journal.close().await;
+    }
+    new_voter_id.map_or(Ok(()), |id| Err(voter.prepare_restart_as(id)))
 }
 
 /// Any number of desks may share a database.
-pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
-    let Some(store) = open_desk_store(&mut process).await? else { return Ok(()) };
-    let Some(files) = open_attachment_store(&mut process).await? else { return Ok(()) };
-    let desk =
-        Arc::new(StandaloneDesk::new(store, &process.settings.complete_desk_settings()).await?);
+async fn set_up_desk(
+    process: &RoleProcess,
+    storage: &MemberStorage,
+) -> Result<Option<Arc<StandaloneDesk>>, ClusterRoleError> {
+    let has_desk = process.role.includes(ProcessRole::Desk);
+    let Some(tables) = storage.desk_tables.clone().filter(|_| has_desk) else { return Ok(None) };
+
+    let desk = StandaloneDesk::new(tables, &process.settings.complete_desk_settings()).await?;
     desk.setup.set_up_from_settings(current_operator()).await?;
-
-    let mut member = process.join_cluster(NodeRole::Desk).await?;
-    let desk = member.wiring.start_desk(desk, files);
-    member.wiring.open_desk_api(desk);
-    process.serve_until_stop_signal(member).await
+    Ok(Some(Arc::new(desk)))
 }
 
-pub(super) async fn run_courier(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
-    let Some(store) = open_desk_store(&mut process).await? else { return Ok(()) };
-    let Some(files) = open_attachment_store(&mut process).await? else { return Ok(()) };
+/// The roles stop in the reverse order, so each can finish its work with those that it calls.
+async fn start_roles(
+    process: &RoleProcess,
+    member: &mut ClusterMember,
+    storage: &MemberStorage,
+    desk: Option<Arc<StandaloneDesk>>,
+) -> Result<(), ClusterRoleError> {
+    let RoleProcess { role, settings, .. } = process;
+    if let (Some(desk), Some(files)) = (desk, &storage.files) {
+        let desk = member.wiring.start_desk(desk, files.clone());
+        member.wiring.open_desk_api(desk);
+    }
 
-    let mut member = process.join_cluster(NodeRole::Courier).await?;
-    member.wiring.start_courier(&process.settings.courier, store, files)?;
-    process.serve_until_stop_signal(member).await
-}
+    if let Some(journal) = &storage.journal {
+        let sessions =
+            member.wiring.start_sessions(&settings.sessions, journal.clone(), &[]).await?;
+        member.add_pages(|pages| pages.with_sessions_pages(&sessions));
+        member.require_for_readiness(journal_readiness_check(journal.clone()));
+    }
+    if role.includes(ProcessRole::Queueing) {
+        let queueing = member.wiring.start_queueing(&settings.queueing);
+        let clock = member.cluster.cluster_clock();
+        member.add_pages(|pages| pages.with_queueing_pages(&queueing, clock));
+    }
+    if role.includes(ProcessRole::Routing) {
+        member.wiring.start_routing(&settings.routing);
+    }
 
-/// It needs no database, and any process answers for any site.
-pub(super) async fn run_assistant(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
-    let outbound = process.settings.courier.build_outbound_client()?;
-    let model = BuiltInModel::new(&process.settings.assistant, &process.settings.data);
-
-    let mut member = process.join_cluster(NodeRole::Assistant).await?;
-    member.wiring.start_assistant(outbound, model);
-    process.serve_until_stop_signal(member).await
+    if role.includes(ProcessRole::Assistant) {
+        let model = BuiltInModel::new(&settings.assistant, &settings.data);
+        member.wiring.start_assistant(settings.courier.build_outbound_client()?, model);
+    }
+    if role.includes(ProcessRole::Courier)
+        && let (Some(tables), Some(files)) = (&storage.desk_tables, &storage.files)
+    {
+        member.wiring.start_courier(&settings.courier, tables.clone(), files.clone())?;
+    }
+    Ok(())
 }

@@ -1,4 +1,4 @@
-//! Runs one role of a cluster, such as `frontdesk gateway`.
+//! Runs a process of a cluster: one role, such as `frontdesk gateway`, or all in `frontdesk node`.
 //!
 //! `frontdesk_wiring` connects the roles. This module gives it PostgreSQL, Redis and the listeners.
 
@@ -27,27 +27,25 @@ pub(crate) fn create_local_certificates(folder: &Path) -> Result<(), TlsError> {
     load_or_renew_local_certificates(folder, SystemClock.now()).map(drop)
 }
 
-/// Runs a role until SIGINT or SIGTERM.
+/// Runs until SIGINT or SIGTERM.
 pub(crate) async fn run_cluster_role(
     role: ProcessRole,
     settings: FrontdeskSettings,
 ) -> Result<(), ClusterRoleError> {
-    let process = role_process::RoleProcess::initialize_process(role, settings)?;
+    let mut process = role_process::RoleProcess::initialize_process(role, settings)?;
     check_format_with_voters(&process.channels, &process.settings.cluster).await?;
     let process_tasks = process.server.tasks.clone();
-    let running_role = match role {
-        ProcessRole::Gateway => gateway::run_gateway(process).boxed_local(),
-        ProcessRole::Sessions => members::run_sessions(process).boxed_local(),
-        ProcessRole::Presence => presence::run_presence(process).boxed_local(),
-        ProcessRole::Routing => members::run_routing(process).boxed_local(),
-        ProcessRole::Queueing => members::run_queueing(process).boxed_local(),
-        ProcessRole::Desk => members::run_desk(process).boxed_local(),
-        ProcessRole::Assistant => members::run_assistant(process).boxed_local(),
-        ProcessRole::Courier => members::run_courier(process).boxed_local(),
+    let joins_voters = role.includes(ProcessRole::Presence) && process.settings.cluster.auto_join;
+    let joining_voters = presence::join_voters(process.settings.clone());
+    let running_roles = if role == ProcessRole::Presence {
+        presence::run_presence(&mut process).boxed_local()
+    } else {
+        members::run_member(&mut process).boxed_local()
     };
 
     let result = tokio::select! {
-        result = running_role => result,
+        result = running_roles => result,
+        Err(error) = joining_voters, if joins_voters => Err(error),
         error = wait_until_too_old() => Err(VersionMismatch::TooOld(error).into()),
     };
     process_tasks.stop().await;

@@ -1,44 +1,44 @@
-//! Runs a voter of the presence group, or a process that waits to become one.
+//! Runs a voter of the presence group, or a process that waits to become one. The voter is a process
+//! of its own, or a part of a node. Both keep the same folder, so one can replace the other.
 
 use super::error::ClusterRoleError;
-use super::process_info::ProcessInfoService;
-use super::role_process::RoleProcess;
+use super::role_process::{ClusterMember, RoleProcess};
 use super::voter_identity::{self, NOT_A_VOTER, VoterIdentity};
+use crate::cluster_settings::ClusterSettingsSection;
 use crate::ctl::{VoterGroupConnection, join_as_voter};
 use crate::health_listener::DebugPages;
 use crate::private_folder::create_private_folder;
+use crate::process_role::ProcessRole;
+use crate::settings::FrontdeskSettings;
+use frontdesk_gateway::ReadinessCheck;
 use frontdesk_presence::{GrpcRaftTransport, PresenceGroup, PresenceService, PresenceSettings};
 use frontdesk_rpc::api::voter::VoterId;
-use frontdesk_rpc::{LocalRoles, VoterClocks};
+use frontdesk_rpc::{ChannelPool, LocalRoles, VoterClocks};
 use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::clock::Clock;
 use futures::FutureExt as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::sync::OnceCell;
 
-pub(super) async fn run_presence(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
-    let settings = process.settings.clone();
-    let join_once = async {
-        if settings.cluster.auto_join {
-            let address = settings.cluster.advertised_address(settings.cluster.listen);
-            let connection = VoterGroupConnection::open_connection(settings)
-                .map_err(|error| ClusterRoleError::Settings(error.to_string()))?;
-            join_as_voter(&connection, &address).await;
-            connection.close_connection().await;
-        }
-        Ok::<(), ClusterRoleError>(())
-    };
-
-    tokio::select! {
-        result = run_voter_under_each_id(&mut process) => result,
-        Err(error) = join_once => Err(error),
-    }
+fn voter_folder(process: &RoleProcess) -> PathBuf {
+    process.settings.data.join("presence")
 }
 
-async fn run_voter_under_each_id(process: &mut RoleProcess) -> Result<(), ClusterRoleError> {
-    let folder = process.settings.data.join("presence");
+/// Adds this process to the group, unless it is a voter already.
+pub(super) async fn join_voters(settings: FrontdeskSettings) -> Result<(), ClusterRoleError> {
+    let address = settings.cluster.advertised_address(settings.cluster.listen);
+    let connection = VoterGroupConnection::open_connection(settings)
+        .map_err(|error| ClusterRoleError::Settings(error.to_string()))?;
+    join_as_voter(&connection, &address).await;
+    connection.close_connection().await;
+    Ok(())
+}
+
+pub(super) async fn run_presence(process: &mut RoleProcess) -> Result<(), ClusterRoleError> {
+    let folder = voter_folder(process);
     create_private_folder(&folder)?;
-    while let Some(new_id) = run_voter(process, folder.clone()).await? {
+    while let Some(new_id) = run_voter(process).await? {
         tracing::info!(
             new_id,
             "the group removed this voter and added it again, clearing its data"
@@ -49,74 +49,136 @@ async fn run_voter_under_each_id(process: &mut RoleProcess) -> Result<(), Cluste
 }
 
 /// Runs until the process must stop, or until the group gives it a new id.
-async fn run_voter(
-    process: &mut RoleProcess,
-    folder: PathBuf,
-) -> Result<Option<VoterId>, ClusterRoleError> {
+async fn run_voter(process: &mut RoleProcess) -> Result<Option<VoterId>, ClusterRoleError> {
+    let folder = voter_folder(process);
     let Some(identity) = voter_identity::determine_voter_identity(process, &folder).await? else {
         return Ok(None);
     };
 
-    let VoterIdentity { voter_id: voter, founders } = identity;
     let listener = process.bind_internal_listener().await?;
     let section = process.settings.cluster.clone();
     let address = section.advertised_address(listener.listen_address());
-    let settings = PresenceSettings {
-        folder,
-        voter_id: voter,
-        founders,
-        ready_timeout_secs: 30,
-        node_ttl_secs: section.node_ttl_seconds.max(1),
-    };
-
-    let transport = Arc::new(GrpcRaftTransport::new(process.channels.clone()));
     let voter_clocks = VoterClocks::new(process.channels.clone(), section.voter_addresses());
-    let presence = PresenceService::start_without_waiting_for_leader(
-        &settings,
-        transport,
-        voter_clocks.own_clock(),
-    )
-    .await?;
-    let group = presence.presence_group().clone();
-    let founding = group.clone();
-    let local = ProcessInfoService {
-        founding_state: Some(Arc::new(move || founding.founding_state())),
-        ..process.build_process_info_service()
-    };
-    let roles = group.register_voter_services(LocalRoles::default().add_process(Arc::new(local)));
-    let has_caught_up = Arc::new(OnceCell::new());
-    let readiness =
-        Arc::new(move || check_voter_is_ready(group.clone(), has_caught_up.clone()).boxed());
-    let listeners = process
-        .serve_roles_and_health(
-            listener,
-            roles,
-            readiness,
-            DebugPages::default().with_raft_page(presence.presence_group()),
-        )
-        .await?;
+    let presence = start_voter(process, identity, voter_clocks.own_clock()).await?;
+
+    let group = presence.presence_group();
+    let info = Arc::new(process.build_process_info_service());
+    let roles = group.register_voter_services(LocalRoles::default().add_process(info));
+    let pages = DebugPages::default().with_raft_page(group);
+    let readiness = voter_readiness_check(group.clone());
+    let listeners = process.serve_roles_and_health(listener, roles, readiness, pages).await?;
 
     let clock_task = Supervisor::new();
     clock_task.spawn_job(voter_clocks.into_job());
-    tracing::info!(voter, "presence started");
     let channels = process.channels.clone();
-    let new_id = tokio::select! {
-        () = process.wait_for_stop_signal() => None,
-        id = voter_identity::wait_for_newer_id(&channels, &section, &address, voter) => Some(id),
-    };
+    let newer_id = voter_identity::wait_for_newer_id(&channels, &section, &address, group.id());
+    let new_id = process.wait_for_stop_signal_or(newer_id).await;
 
-    if let Err(error) = presence.presence_group().hand_over_leadership().await {
-        tracing::warn!(
-            event = "presence.leadership_transfer_failed",
-            %error,
-            "failed to transfer Raft leadership, stopping anyway"
-        );
-    }
-
+    presence.resign_leadership().await;
     clock_task.stop().await;
     listeners.stop().await;
     presence.shutdown().await;
     Ok(new_id)
+}
+
+async fn start_voter(
+    process: &mut RoleProcess,
+    identity: VoterIdentity,
+    clock: Arc<dyn Clock>,
+) -> Result<Arc<PresenceService>, ClusterRoleError> {
+    let settings = PresenceSettings {
+        folder: voter_folder(process),
+        voter_id: identity.voter_id,
+        founders: identity.founders,
+        ready_timeout_secs: 30,
+        node_ttl_secs: process.settings.cluster.node_ttl_seconds.max(1),
+    };
+    let transport = Arc::new(GrpcRaftTransport::new(process.channels.clone()));
+    let presence =
+        PresenceService::start_without_waiting_for_leader(&settings, transport, clock).await?;
+
+    let group = presence.presence_group().clone();
+    process.founding_state = Some(Arc::new(move || group.founding_state()));
+    tracing::info!(voter = settings.voter_id, "presence started");
+    Ok(presence)
+}
+
+/// Whether a member of the cluster is also a voter.
+pub(super) enum NodeVote {
+    Voter(VoterIdentity),
+    /// A process with a single role, or a node that only adds capacity.
+    NoVoter,
+}
+
+impl NodeVote {
+    /// `None` if the process was stopped meanwhile.
+    pub(super) async fn determine(
+        process: &mut RoleProcess,
+    ) -> Result<Option<Self>, ClusterRoleError> {
+        let folder = voter_folder(process);
+        if !process.role.includes(ProcessRole::Presence)
+            || !voter_identity::is_meant_to_vote(&process.settings.cluster, &folder)
+        {
+            return Ok(Some(Self::NoVoter));
+        }
+
+        create_private_folder(&folder)?;
+        Ok(voter_identity::determine_voter_identity(process, &folder).await?.map(Self::Voter))
+    }
+}
+
+/// The part that a member has in the presence group. The wiring serves and stops the voter itself.
+pub(super) struct HostedVoter {
+    id: Option<VoterId>,
+    folder: PathBuf,
+    address: Arc<str>,
+    section: ClusterSettingsSection,
+    channels: Arc<ChannelPool>,
+}
+
+impl HostedVoter {
+    pub(super) async fn start(
+        process: &mut RoleProcess,
+        member: &mut ClusterMember,
+        vote: NodeVote,
+    ) -> Result<Self, ClusterRoleError> {
+        let mut id = None;
+        if let NodeVote::Voter(identity) = vote {
+            id = Some(identity.voter_id);
+            let presence = start_voter(process, identity, member.cluster.cluster_clock()).await?;
+            let group = presence.presence_group();
+            member.add_pages(|pages| pages.with_raft_page(group));
+            member.require_for_readiness(voter_readiness_check(group.clone()));
+            member.wiring.host_voter(presence);
+        }
+
+        Ok(Self {
+            id,
+            folder: voter_folder(process),
+            address: member.address.clone(),
+            section: process.settings.cluster.clone(),
+            channels: process.channels.clone(),
+        })
+    }
+
+    /// Waits until the group has removed this voter and added it again.
+    pub(super) async fn wait_for_new_id(&self) -> VoterId {
+        let Some(id) = self.id else { return std::future::pending().await };
+        voter_identity::wait_for_newer_id(&self.channels, &self.section, &self.address, id).await
+    }
+
+    /// The roles of a node cannot start twice in one process, so it ends with the returned error.
+    pub(super) fn prepare_restart_as(&self, new_id: VoterId) -> ClusterRoleError {
+        match voter_identity::reset_voter_folder(&self.folder, new_id) {
+            Ok(()) => ClusterRoleError::NewVoterId(new_id),
+            Err(error) => error.into(),
+        }
+    }
+}
+
+fn voter_readiness_check(group: PresenceGroup) -> ReadinessCheck {
+    let has_caught_up = Arc::new(OnceCell::new());
+    Arc::new(move || check_voter_is_ready(group.clone(), has_caught_up.clone()).boxed())
 }
 
 /// After a restart, the status comes from the disk. It counts only once the leader has answered.

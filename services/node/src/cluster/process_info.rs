@@ -21,6 +21,8 @@ use std::time::Duration;
 /// How long direct delivery stays on. A gateway that still receives nothing asks again earlier.
 const DIRECT_DELIVERY_DURATION: Duration = Duration::from_secs(4);
 
+pub(super) type ReadFoundingFn = dyn Fn() -> FoundingProgress + Send + Sync;
+
 pub(super) struct ProcessInfoService {
     pub(super) role: ProcessRole,
     pub(super) settings: FrontdeskSettings,
@@ -29,7 +31,7 @@ pub(super) struct ProcessInfoService {
     /// Set on processes that publish to gateways.
     pub(super) publishing_bus: Option<Arc<FallbackBus>>,
     /// Set on voters of the presence group, including future ones.
-    pub(super) founding_state: Option<Arc<dyn Fn() -> FoundingProgress + Send + Sync>>,
+    pub(super) founding_state: Option<Arc<ReadFoundingFn>>,
 }
 
 #[async_trait]
@@ -75,8 +77,9 @@ fn collect_process_info(
             .gateway
             .limits
             .amount_of("process_connections")
-            .filter(|_| role == ProcessRole::Gateway),
-        data_free_bytes: (role == ProcessRole::Presence)
+            .filter(|_| role.includes(ProcessRole::Gateway)),
+        data_free_bytes: role
+            .includes(ProcessRole::Presence)
             .then(|| free_disk_bytes(&settings.data))
             .flatten(),
         rejected_pages: gateway_inspector

@@ -1,14 +1,17 @@
-//! Checks whether a process has joined the cluster, and whether every shard has an owner.
+//! The checks that decide whether a member of the cluster is ready, and ways to combine them.
 
+use crate::health_listener::check_journal_is_readable;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_gateway::ReadinessCheck;
 use frontdesk_rpc::ClusterClient;
+use frontdesk_store::journal::Journal;
 use futures::FutureExt as _;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::watch;
 
 /// A readiness check: succeeds once the presence group knows this process.
-pub(super) fn check_cluster_joined(joined: &watch::Receiver<bool>) -> Result<(), String> {
+fn check_cluster_joined(joined: &watch::Receiver<bool>) -> Result<(), String> {
     if *joined.borrow() {
         Ok(())
     } else {
@@ -19,6 +22,42 @@ pub(super) fn check_cluster_joined(joined: &watch::Receiver<bool>) -> Result<(),
 pub(super) fn cluster_joined_readiness_check(cluster: &ClusterClient) -> ReadinessCheck {
     let has_joined = cluster.watch_joined();
     Arc::new(move || std::future::ready(check_cluster_joined(&has_joined)).boxed())
+}
+
+pub(super) fn journal_readiness_check(journal: Arc<dyn Journal>) -> ReadinessCheck {
+    Arc::new(move || {
+        let journal = journal.clone();
+        async move { check_journal_is_readable(&*journal).await }.boxed()
+    })
+}
+
+/// Reports the first failure.
+pub(super) fn require_both(first: ReadinessCheck, second: ReadinessCheck) -> ReadinessCheck {
+    Arc::new(move || {
+        let first_result = first();
+        let second = second.clone();
+        async move {
+            first_result.await?;
+            second().await
+        }
+        .boxed()
+    })
+}
+
+pub(super) fn only_until_first_success(check: ReadinessCheck) -> ReadinessCheck {
+    let has_succeeded = Arc::new(AtomicBool::new(false));
+    Arc::new(move || {
+        let check = check.clone();
+        let has_succeeded = has_succeeded.clone();
+        async move {
+            if !has_succeeded.load(Ordering::Relaxed) {
+                check().await?;
+                has_succeeded.store(true, Ordering::Relaxed);
+            }
+            Ok(())
+        }
+        .boxed()
+    })
 }
 
 /// A readiness check: succeeds if every shard of a role has a live owner.

@@ -3,8 +3,8 @@
 
 use super::error::ClusterRoleError;
 use super::internal_listener::InternalListener;
-use super::process_info::ProcessInfoService;
-use super::readiness::cluster_joined_readiness_check;
+use super::process_info::{ProcessInfoService, ReadFoundingFn};
+use super::readiness::{cluster_joined_readiness_check, require_both};
 use crate::cluster_settings::load_cluster_tls;
 use crate::health_listener::{
     self, AdminToken, DebugPages, GatewayInspectorCell, HealthListenerState,
@@ -14,7 +14,7 @@ use crate::process_role::ProcessRole;
 use crate::settings::FrontdeskSettings;
 use frontdesk_bus::{FallbackBus, RedisBus, RedisSettings};
 use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::{NodeRole, build_node_id};
+use frontdesk_core::presence::build_node_id;
 use frontdesk_gateway::ReadinessCheck;
 use frontdesk_rpc::tls::TlsIdentity;
 use frontdesk_rpc::{ChannelPool, ClusterClient, ClusterSettings, LocalRoles};
@@ -27,15 +27,17 @@ use std::time::Duration;
 /// How long a stop waits for calls from other processes.
 const LISTENER_STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A process before it starts its role.
+/// A process before it starts its roles.
 pub(super) struct RoleProcess {
-    role: ProcessRole,
+    pub(super) role: ProcessRole,
     pub(super) settings: FrontdeskSettings,
     pub(super) server: ServerProcess,
     /// Set on a gateway once it runs.
     pub(super) gateway_inspector: GatewayInspectorCell,
     /// Set on processes that publish to gateways.
     publishing_bus: Option<Arc<FallbackBus>>,
+    /// Set on voters of the presence group, including future ones.
+    pub(super) founding_state: Option<Arc<ReadFoundingFn>>,
     admin_token: AdminToken,
     pub(super) channels: Arc<ChannelPool>,
     tls: Option<TlsIdentity>,
@@ -47,9 +49,21 @@ pub(super) struct RoleProcess {
 pub(super) struct ClusterMember {
     pub(super) wiring: Wiring,
     pub(super) cluster: Arc<ClusterClient>,
-    pub(super) pages: DebugPages,
+    /// `host:port` at which other processes reach this one.
+    pub(super) address: Arc<str>,
     pub(super) readiness: ReadinessCheck,
+    pages: DebugPages,
     listener: InternalListener,
+}
+
+impl ClusterMember {
+    pub(super) fn add_pages(&mut self, add: impl FnOnce(DebugPages) -> DebugPages) {
+        self.pages = add(std::mem::take(&mut self.pages));
+    }
+
+    pub(super) fn require_for_readiness(&mut self, check: ReadinessCheck) {
+        self.readiness = require_both(self.readiness.clone(), check);
+    }
 }
 
 impl RoleProcess {
@@ -87,6 +101,7 @@ impl RoleProcess {
             server,
             gateway_inspector: GatewayInspectorCell::default(),
             publishing_bus: None,
+            founding_state: None,
             admin_token,
             channels,
             tls,
@@ -101,16 +116,14 @@ impl RoleProcess {
         InternalListener::bind_internal_listener(self.settings.cluster.listen).await
     }
 
-    pub(super) async fn join_cluster(
-        &mut self,
-        role: NodeRole,
-    ) -> Result<ClusterMember, ClusterRoleError> {
+    pub(super) async fn join_cluster(&mut self) -> Result<ClusterMember, ClusterRoleError> {
         let listener = self.bind_internal_listener().await?;
         let section = &self.settings.cluster;
+        let address = section.advertised_address(listener.listen_address());
         let settings = ClusterSettings {
             node: build_node_id(&section.name, rand::random())?,
-            roles: vec![role],
-            address: section.advertised_address(listener.listen_address()),
+            roles: self.role.member_roles(),
+            address: address.clone(),
             voter_addresses: section.voter_addresses(),
         };
         let (mut wiring, cluster) = Wiring::join_cluster(settings, self.channels.clone());
@@ -121,12 +134,12 @@ impl RoleProcess {
         if self.role.uses_redis() {
             let redis = connect_redis(&self.settings.redis, cluster.clone())?;
             let bus = wiring.connect_broker(&cluster, redis);
-            self.publishing_bus = (role != NodeRole::Gateway).then_some(bus);
+            self.publishing_bus = (self.role != ProcessRole::Gateway).then_some(bus);
             pages = pages.with_bus_page(wiring.bus());
         }
 
         let readiness = cluster_joined_readiness_check(&cluster);
-        Ok(ClusterMember { wiring, cluster, pages, readiness, listener })
+        Ok(ClusterMember { wiring, cluster, address, readiness, pages, listener })
     }
 
     pub(super) fn build_process_info_service(&self) -> ProcessInfoService {
@@ -135,7 +148,7 @@ impl RoleProcess {
             settings: self.settings.clone(),
             gateway_inspector: self.gateway_inspector.clone(),
             publishing_bus: self.publishing_bus.clone(),
-            founding_state: None,
+            founding_state: self.founding_state.clone(),
         }
     }
 
@@ -170,25 +183,20 @@ impl RoleProcess {
         member: ClusterMember,
     ) -> Result<(Wiring, Supervisor), ClusterRoleError> {
         let ClusterMember { mut wiring, pages, readiness, listener, .. } = member;
-        let roles = wiring.finish_start().add_process(Arc::new(self.build_process_info_service()));
+        wiring.serve(|services| services.add_process(Arc::new(self.build_process_info_service())));
+        let roles = wiring.finish_start();
         Ok((wiring, self.serve_roles_and_health(listener, roles, readiness, pages).await?))
     }
 
-    pub(super) async fn serve_until_stop_signal(
+    /// `None` if a stop signal comes first.
+    pub(super) async fn wait_for_stop_signal_or<T>(
         &mut self,
-        member: ClusterMember,
-    ) -> Result<(), ClusterRoleError> {
-        let (wiring, listeners) = self.serve_member(member).await?;
-        self.wait_for_stop_signal().await;
-
-        wiring.stop(self.drain_timeout()).await;
-        listeners.stop().await;
-        Ok(())
-    }
-
-    /// Waits for SIGINT or SIGTERM.
-    pub(super) async fn wait_for_stop_signal(&mut self) {
-        self.server.wait_for_stop_signal().await;
+        other: impl Future<Output = T>,
+    ) -> Option<T> {
+        tokio::select! {
+            () = self.server.wait_for_stop_signal() => None,
+            output = other => Some(output),
+        }
     }
 
     /// How long a stop waits for other processes to take over.

@@ -5,7 +5,6 @@
 //! voter: that voter may have voted already, and could then vote twice.
 
 use super::error::ClusterRoleError;
-use super::process_info::ProcessInfoService;
 use super::role_process::RoleProcess;
 use crate::cluster_settings::{ClusterSettingsSection, VoterSettings};
 use crate::health_listener::DebugPages;
@@ -48,6 +47,13 @@ pub(super) struct VoterIdentity {
     pub(super) founders: Vec<FounderSettings>,
 }
 
+/// Whether a node founds the group, has joined it earlier, or is told to join it.
+pub(super) fn is_meant_to_vote(section: &ClusterSettingsSection, folder: &Path) -> bool {
+    section.own_founder_entry().is_some()
+        || section.auto_join
+        || folder.join(VOTER_ID_FILE).exists()
+}
+
 /// Reads this voter's identity from the disk, or else asks the other founders and the group. `None`
 /// if the process was stopped meanwhile. The listener is used only until the identity is known.
 pub(super) async fn determine_voter_identity(
@@ -58,7 +64,7 @@ pub(super) async fn determine_voter_identity(
     if let Some(voter) = read_voter_id(folder)? {
         return Ok(Some(VoterIdentity { voter_id: voter, founders: Vec::new() }));
     }
-    let own_founder_entry = section.voters.iter().find(|voter| voter.name == section.name);
+    let own_founder_entry = section.own_founder_entry();
     if let Some(founder) = own_founder_entry.filter(|_| has_raft_log(folder)) {
         return Ok(Some(VoterIdentity::from_founder_settings(founder, &section)));
     }
@@ -68,19 +74,14 @@ pub(super) async fn determine_voter_identity(
     let prepared = folder.join(FOUNDING_PREPARED_FILE).exists();
     let (state_sender, own_state) =
         watch::channel(if prepared { FoundingProgress::Prepared } else { FoundingProgress::Empty });
-    let local = ProcessInfoService {
-        founding_state: Some(Arc::new(move || *own_state.borrow())),
-        ..process.build_process_info_service()
-    };
-    let roles = LocalRoles::default().add_process(Arc::new(local));
+    process.founding_state = Some(Arc::new(move || *own_state.borrow()));
+    let roles = LocalRoles::default().add_process(Arc::new(process.build_process_info_service()));
     let readiness = Arc::new(|| std::future::ready(Err(NOT_A_VOTER.into())).boxed());
     let listeners =
         process.serve_roles_and_health(listener, roles, readiness, DebugPages::default()).await?;
     let lookup = VoterIdentityLookup::new(process, section.clone(), folder, state_sender)?;
-    let outcome = tokio::select! {
-        found = lookup.resolve_voter_identity(own_founder_entry, &address) => Some(found),
-        () = process.wait_for_stop_signal() => None,
-    };
+    let resolving = lookup.resolve_voter_identity(own_founder_entry, &address);
+    let outcome = process.wait_for_stop_signal_or(resolving).await;
     listeners.stop().await;
     outcome.transpose()
 }

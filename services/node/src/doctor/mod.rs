@@ -63,7 +63,7 @@ async fn run_all_checks(
     role: Option<ProcessRole>,
 ) -> Result<Vec<DoctorFinding>, DoctorError> {
     let mut findings = vec![start_rehearsal::check_start_settings(&settings, role).await];
-    if role.is_none_or(|role| role == ProcessRole::Courier) {
+    if role.is_none_or(|role| role.includes(ProcessRole::Courier)) {
         findings.extend(mail_servers::report_missing_smtp_server(&settings.courier));
     }
     if !settings.is_cluster() {
@@ -74,7 +74,7 @@ async fn run_all_checks(
     }
 
     findings.extend(keys_and_certificates::check_keys_and_certificates(&settings));
-    if role.is_none_or(|role| role == ProcessRole::Gateway) {
+    if role.is_none_or(|role| role.includes(ProcessRole::Gateway)) {
         findings.push(keys_and_certificates::check_configured_token_keys(&settings));
     }
 
@@ -97,10 +97,11 @@ async fn run_all_checks(
     findings.extend(postgres);
     if let Some(examination) = &examination {
         let postgres = &connection.settings.postgres;
-        let count = |role| view.as_ref().map_or(0, |view| view.nodes_with_role(role).count());
+        let members = view.iter().flat_map(|view| view.nodes());
+        let members: Vec<_> = members.map(|member| member.roles.clone()).collect();
         findings.push(start_rehearsal::check_postgres_start(&connection, role).await);
-        findings.push(postgres_pools::check_journal_pools(postgres, examination, count).await);
-        findings.extend(postgres_and_redis::check_desk_postgres(postgres, count).await);
+        findings.push(postgres_pools::check_journal_pools(postgres, examination, &members).await);
+        findings.extend(postgres_and_redis::check_desk_postgres(postgres, &members).await);
     }
 
     // A desk has created the tables, so opening the database changes nothing.

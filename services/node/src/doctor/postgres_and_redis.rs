@@ -11,6 +11,7 @@ use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_store::postgres::{
     PostgresExamination, PostgresReplication, PostgresSettings, examine_postgres,
 };
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -49,13 +50,13 @@ pub(super) async fn check_postgres(
 /// Empty unless the desk has a database of its own.
 pub(super) async fn check_desk_postgres(
     settings: &PostgresSettings,
-    count_processes: impl Fn(NodeRole) -> usize,
+    members: &[BTreeSet<NodeRole>],
 ) -> Vec<DoctorFinding> {
     let Some(desk) = settings.separate_desk_settings() else { return Vec::new() };
     let (mut findings, examination) = check_postgres(&desk).await;
     findings.push(check_postgres_encryption(&desk));
     if let Some(examination) = &examination {
-        findings.push(check_desk_pools(&desk, examination, count_processes).await);
+        findings.push(check_desk_pools(&desk, examination, members).await);
     }
 
     for finding in &mut findings {

@@ -4,67 +4,76 @@ use super::finding::{DoctorFinding, DoctorVerdict};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_desk_store::postgres::rehearse_connections;
 use frontdesk_store::postgres::{PostgresExamination, PostgresSettings};
+use std::collections::BTreeSet;
 
 const CHECK: &str = "postgres pools";
 /// Connections reserved for other programs.
 pub(super) const SPARE_CONNECTIONS: i32 = 10;
 
-/// The connections of one process of each role.
-type PoolSizes<'a> = &'a [(NodeRole, u8)];
+/// A process opens these connections once if it has any of these roles.
+type PoolSize = (&'static [NodeRole], u8);
+
+const DESK_TABLE_ROLES: &[NodeRole] = &[NodeRole::Desk, NodeRole::Courier];
+const FILE_ROLES: &[NodeRole] = &[NodeRole::Gateway, NodeRole::Desk, NodeRole::Courier];
 
 pub(super) async fn check_journal_pools(
     settings: &PostgresSettings,
     examination: &PostgresExamination,
-    count_processes: impl Fn(NodeRole) -> usize,
+    members: &[BTreeSet<NodeRole>],
 ) -> DoctorFinding {
     let is_separate = examination.has_separate_desk || settings.separate_desk_settings().is_some();
     let desk = if is_separate { 0 } else { frontdesk_desk_store::postgres::DESK_CONNECTIONS };
-    check_pools(settings, examination, &list_journal_pools(settings, desk), count_processes).await
+    check_pools(settings, examination, &list_journal_pools(settings, desk), members).await
 }
 
 /// For a desk with a database of its own.
 pub(super) async fn check_desk_pools(
     settings: &PostgresSettings,
     examination: &PostgresExamination,
-    count_processes: impl Fn(NodeRole) -> usize,
+    members: &[BTreeSet<NodeRole>],
 ) -> DoctorFinding {
-    let pools = [NodeRole::Desk, NodeRole::Courier]
-        .map(|role| (role, frontdesk_desk_store::postgres::DESK_CONNECTIONS));
-    check_pools(settings, examination, &pools, count_processes).await
+    let pools = [(DESK_TABLE_ROLES, frontdesk_desk_store::postgres::DESK_CONNECTIONS)];
+    check_pools(settings, examination, &pools, members).await
 }
 
-fn list_journal_pools(settings: &PostgresSettings, desk: u8) -> [(NodeRole, u8); 4] {
+fn list_journal_pools(settings: &PostgresSettings, desk: u8) -> [PoolSize; 3] {
     let configured = settings.other_connections.saturating_add(settings.append_connections);
-    let files = PostgresSettings::FILE_CONNECTIONS;
     [
-        (NodeRole::Sessions, configured.saturating_add(PostgresSettings::LONG_QUERY_CONNECTIONS)),
-        (NodeRole::Gateway, files),
-        (NodeRole::Desk, desk + files),
-        (NodeRole::Courier, desk + files),
+        (
+            &[NodeRole::Sessions],
+            configured.saturating_add(PostgresSettings::LONG_QUERY_CONNECTIONS),
+        ),
+        (FILE_ROLES, PostgresSettings::FILE_CONNECTIONS),
+        (DESK_TABLE_ROLES, desk),
     ]
 }
 
 /// A role that does not run yet counts as one process.
-fn count_connections(pools: PoolSizes<'_>, count_processes: impl Fn(NodeRole) -> usize) -> i32 {
-    let of_roles =
-        pools.iter().map(|&(role, size)| count_processes(role).max(1) * usize::from(size));
-    i32::try_from(of_roles.sum::<usize>()).unwrap_or(i32::MAX)
+fn count_connections(pools: &[PoolSize], members: &[BTreeSet<NodeRole>]) -> i32 {
+    let count_in_pool = |&(roles, size): &PoolSize| {
+        let running =
+            members.iter().filter(|member| roles.iter().any(|role| member.contains(role)));
+        let missing =
+            roles.iter().filter(|role| !members.iter().any(|member| member.contains(role)));
+        (running.count() + missing.count()) * usize::from(size)
+    };
+    i32::try_from(pools.iter().map(count_in_pool).sum::<usize>()).unwrap_or(i32::MAX)
 }
 
 async fn check_pools(
     settings: &PostgresSettings,
     examination: &PostgresExamination,
-    pools: PoolSizes<'_>,
-    count_processes: impl Fn(NodeRole) -> usize,
+    pools: &[PoolSize],
+    members: &[BTreeSet<NodeRole>],
 ) -> DoctorFinding {
-    let finding =
-        evaluate_limit(count_connections(pools, count_processes), examination.max_connections);
+    let needed = count_connections(pools, members);
+    let finding = evaluate_limit(needed, examination.max_connections);
     if finding.verdict == DoctorVerdict::Fail {
         return finding;
     }
 
     // A trial with more connections could take them from a cluster that runs.
-    let minimum = count_connections(pools, |_| 1);
+    let minimum = count_connections(pools, &[]).min(needed);
     let missing = usize::try_from(minimum - examination.frontdesk_connections).unwrap_or(0);
     match rehearse_connections(settings, missing).await {
         Ok(()) => finding,
@@ -92,14 +101,16 @@ fn evaluate_limit(needed: i32, limit: i32) -> DoctorFinding {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::process_role::ProcessRole;
 
     #[test]
     fn connection_pools_must_fit_the_limit() {
         let pools = list_journal_pools(&PostgresSettings::default(), 10);
-        let needed =
-            count_connections(&pools, |role| if role == NodeRole::Sessions { 2 } else { 0 });
+        let needed = count_connections(&pools, &vec![BTreeSet::from([NodeRole::Sessions]); 2]);
 
         assert_eq!(needed, 2 * 7 + 6 + 16 + 16);
+        let node = BTreeSet::from_iter(ProcessRole::Node.member_roles());
+        assert_eq!(count_connections(&pools, &vec![node; 3]), 3 * (7 + 6 + 10));
         assert_eq!(evaluate_limit(needed, needed + 10).verdict, DoctorVerdict::Ok);
         assert_eq!(evaluate_limit(needed, needed + 9).verdict, DoctorVerdict::Warn);
         assert_eq!(evaluate_limit(needed, needed - 1).verdict, DoctorVerdict::Fail);

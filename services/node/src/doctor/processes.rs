@@ -32,17 +32,22 @@ struct ProcessAnswer {
     received_at: Timestamp,
 }
 
-/// Checks all live processes and the voters, which are not cluster members.
+/// Checks all live processes and the voters. A voter is a member too only if it is a node.
 pub(super) async fn check_processes(
     connection: &VoterGroupConnection,
     view: Option<&ClusterView>,
 ) -> Vec<DoctorFinding> {
+    let voters = &connection.settings.cluster.voters;
+    let voters: Vec<_> = voters.iter().map(|v| (v.name.clone(), v.address.clone())).collect();
     let members = view.into_iter().flat_map(ClusterView::nodes);
     let members = members.map(|m| (node_name(&m.id).to_owned(), m.address.to_string()));
-    let voters = connection.settings.cluster.voters.iter();
-    let voters = voters.map(|voter| (voter.name.clone(), voter.address.clone()));
+    let members = members.filter(|member| !voters.contains(member));
     let answers = join_all(
-        voters.chain(members).map(|(name, address)| fetch_process_info(connection, name, address)),
+        voters
+            .iter()
+            .cloned()
+            .chain(members)
+            .map(|(name, address)| fetch_process_info(connection, name, address)),
     )
     .await;
     evaluate_processes(&answers)

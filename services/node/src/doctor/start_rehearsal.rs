@@ -48,7 +48,7 @@ async fn rehearse_settings(
     settings: &FrontdeskSettings,
     role: Option<ProcessRole>,
 ) -> RehearsalResult {
-    let includes = |wanted: ProcessRole| role.is_none_or(|role| role == wanted);
+    let includes = |wanted: ProcessRole| role.is_none_or(|role| role.includes(wanted));
     let mode = if settings.is_cluster() { ServerMode::Cluster } else { settings.serve_mode() };
     mode.reject_ignored_keys(&settings.given_keys)?;
     settings.log.check_level()?;
@@ -124,7 +124,9 @@ async fn rehearse_postgres(
         true => rehearse_desk_start(&postgres, &all_desk_schemas()).await?,
         false => rehearse_journal_start(&postgres).await?,
     }
-    if role.is_none_or(|role| role == ProcessRole::Desk) && !desk_has_sites(&postgres).await? {
+    if role.is_none_or(|role| role.includes(ProcessRole::Desk))
+        && !desk_has_sites(&postgres).await?
+    {
         rehearse_first_site(&connection.settings.desk).await?;
     }
     Ok(())

@@ -4,7 +4,6 @@ use super::error::LocalClusterError;
 use super::layout::ClusterLayout;
 use crate::keys::{self, encryption::EncryptionSettings};
 use crate::private_folder::create_private_folder;
-use crate::process_role::ProcessRole;
 use base64::Engine as _;
 use frontdesk_rpc::tls::create_local_ca_and_certificate;
 use std::fs::{self, OpenOptions, Permissions};
@@ -82,7 +81,7 @@ impl ClusterFiles {
             certificate("ca.pem"),
         );
 
-        for (voter, id) in layout.processes_of_kind(ProcessRole::Presence).zip(1..) {
+        for (voter, id) in layout.voters().into_iter().zip(1..) {
             text += &format!(
                 "[[cluster.voters]]\nid = {id}\nname = \"{}\"\naddress = \"{}\"\n",
                 voter.name, voter.internal_address

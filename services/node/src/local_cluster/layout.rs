@@ -14,7 +14,7 @@ pub(super) struct PlannedProcess {
     pub(super) name: String,
     pub(super) internal_address: SocketAddr,
     pub(super) health_address: SocketAddr,
-    /// The address for clients; gateways only.
+    /// The address for clients, if the process has a gateway.
     pub(super) public_address: Option<SocketAddr>,
 }
 
@@ -32,7 +32,8 @@ impl ClusterLayout {
     pub(super) async fn plan_cluster_layout(
         args: &ClusterUpArgs,
     ) -> Result<Self, LocalClusterError> {
-        if ![1, 3, 5].contains(&args.presence) {
+        let nodes_vote = args.presence == 0 && args.nodes.is_some_and(|nodes| nodes > 0);
+        if !nodes_vote && ![1, 3, 5].contains(&args.presence) {
             return Err(LocalClusterError::Settings("--presence must be 1, 3 or 5".into()));
         }
         match args.namespaces {
@@ -47,8 +48,10 @@ impl ClusterLayout {
     /// Gateways use ports from the base port on. All other processes use much higher ports.
     fn plan_on_loopback(args: &ClusterUpArgs) -> Result<Self, LocalClusterError> {
         let mut ports = PortAllocator::new(args.base_port)?;
-        let public_addresses =
-            (0..args.gateways).map(|_| ports.allocate_port()).collect::<Result<Vec<_>, _>>()?;
+        let gateways =
+            process_kinds_and_numbers(args).filter(|(kind, _)| kind.includes(ProcessRole::Gateway));
+        let public_addresses = gateways.map(|_| ports.allocate_port());
+        let mut public_addresses = public_addresses.collect::<Result<Vec<_>, _>>()?.into_iter();
         ports.skip_to_port_offset(100);
         let postgres = ports.allocate_port()?;
         let redis = ports.allocate_port()?;
@@ -61,8 +64,10 @@ impl ClusterLayout {
                 name: format!("{kind}-{n}"),
                 internal_address: ports.allocate_port()?,
                 health_address: ports.allocate_port()?,
-                public_address: (kind == ProcessRole::Gateway)
-                    .then(|| public_addresses[usize::from(n) - 1]),
+                public_address: kind
+                    .includes(ProcessRole::Gateway)
+                    .then(|| public_addresses.next())
+                    .flatten(),
             });
         }
         Ok(Self { postgres, redis, network: None, processes })
@@ -79,7 +84,8 @@ impl ClusterLayout {
         for (kind, n) in process_kinds_and_numbers(args) {
             let name = format!("{kind}-{n}");
             let host = network.reserve_address(&name)?;
-            let public = (kind == ProcessRole::Gateway).then(|| SocketAddr::from((host, 8_080)));
+            let public =
+                kind.includes(ProcessRole::Gateway).then(|| SocketAddr::from((host, 8_080)));
             let internal = (host, 7_100).into();
             let health = (host, 7_101).into();
             processes.push(PlannedProcess {
@@ -98,16 +104,21 @@ impl ClusterLayout {
         self.network.as_ref()?.namespace_at_address(address.ip()).cloned()
     }
 
-    pub(super) fn processes_of_kind(
-        &self,
-        kind: ProcessRole,
-    ) -> impl Iterator<Item = &PlannedProcess> {
-        self.processes.iter().filter(move |p| p.kind == kind)
+    /// The presence processes, or else the first three nodes. Two nodes have one voter, because a
+    /// second one would only add a way to lose the quorum.
+    pub(super) fn voters(&self) -> Vec<&PlannedProcess> {
+        let of_kind = |kind| self.processes.iter().filter(move |process| process.kind == kind);
+        if of_kind(ProcessRole::Presence).count() > 0 {
+            return of_kind(ProcessRole::Presence).collect();
+        }
+        let count = if of_kind(ProcessRole::Node).count() >= 3 { 3 } else { 1 };
+        of_kind(ProcessRole::Node).take(count).collect()
     }
 
     /// Addresses for clients, as URLs.
     pub(super) fn gateway_urls(&self) -> Vec<String> {
-        self.processes_of_kind(ProcessRole::Gateway)
+        self.processes
+            .iter()
             .filter_map(|p| p.public_address)
             .map(|address| format!("http://{address}"))
             .collect()
@@ -118,6 +129,7 @@ impl ClusterLayout {
 fn process_kinds_and_numbers(args: &ClusterUpArgs) -> impl Iterator<Item = (ProcessRole, u16)> {
     let counts = [
         (ProcessRole::Presence, args.presence),
+        (ProcessRole::Node, args.nodes.unwrap_or(0)),
         (ProcessRole::Desk, args.desks),
         (ProcessRole::Sessions, args.sessions),
         (ProcessRole::Queueing, args.queueing),

@@ -35,7 +35,8 @@ pub(super) async fn find_process<'p>(
         });
     }
 
-    for process in processes.iter().filter(|process| process.kind == "presence") {
+    for process in processes.iter().filter(|process| ["presence", "node"].contains(&&*process.kind))
+    {
         let address = process.health.as_deref().and_then(|address| address.parse().ok());
         if let Some(address) = address
             && supervised_process::fetch_metric(address, "frontdesk_raft_is_leader").await

@@ -125,7 +125,9 @@ async fn send_cluster_updates(
         if updates.send(Ok(update)).await.is_err() {
             return Ok(());
         }
-        if group.read_group_status().leader.is_some() {
+        // A removed voter remembers its last leader, but hears nothing more from it.
+        let status = group.read_group_status();
+        if status.leader.is_some() && status.voters.iter().any(|voter| voter.id == group.id()) {
             leader_seen_at = Instant::now();
         } else if leader_seen_at.elapsed() > MAX_LEADERLESS_TIME {
             return Err(ApiError::unavailable("this voter knows no leader"));

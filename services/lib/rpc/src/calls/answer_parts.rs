@@ -59,7 +59,7 @@ mod tests {
         let url = format!("http://{}", incoming.local_addr().unwrap());
         let server =
             tokio::spawn(Server::builder().add_routes(routes).serve_with_incoming(incoming));
-        let channel = Endpoint::from_shared(url).unwrap().connect_lazy();
+        let channel = Endpoint::from_shared(url).unwrap().connect_lazy().into();
         let answer = call_once(channel, METHOD, Bytes::new(), Duration::from_secs(120)).await;
         assert_eq!(answer.map(|bytes| bytes.len()), Ok(ANSWER_BYTES));
         server.abort();

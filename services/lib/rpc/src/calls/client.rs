@@ -3,7 +3,7 @@
 use super::answer_parts::AnswerAssembler;
 use super::metering::{begin_remote_attempt, finish_timer};
 use super::trace::{CallTraceLabels, send_traced_call};
-use super::{CallEncoding, RpcMethod};
+use super::{CallEncoding, ProcessChannel, RpcMethod};
 use crate::wire::{Wire, decoding_error};
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
@@ -12,12 +12,11 @@ use frontdesk_proto::raw_codec::RawCodec;
 use std::time::Duration;
 use tokio::time::timeout;
 use tonic::client::Grpc;
-use tonic::transport::Channel;
 use tonic::{Response, Status, Streaming};
 
 /// Sends a call over one channel, without repeating it.
 pub(crate) async fn call_once(
-    channel: Channel,
+    channel: ProcessChannel,
     method: RpcMethod,
     request: Bytes,
     deadline: Duration,

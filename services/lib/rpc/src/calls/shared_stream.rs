@@ -5,8 +5,8 @@
 //! leaves. A call with a deadline over 5 s therefore gets a request of its own, and so does one in
 //! a recorded trace.
 
-use super::RpcMethod;
 use super::method::AnswerCallFn;
+use super::{ProcessChannel, RpcMethod};
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
 use frontdesk_proto::convert::{error_from_failure, error_from_rpc_status, error_to_failure};
@@ -24,7 +24,6 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::transport::Channel;
 use tonic::{Request, Status, Streaming};
 
 pub(super) const SHARED_STREAM_METHOD: &str = "AnswerCalls";
@@ -67,7 +66,7 @@ impl SharedStreams {
 
     pub(crate) fn queue_call(
         &mut self,
-        channel: &Channel,
+        channel: &ProcessChannel,
         method: RpcMethod,
         call: RoleCall,
     ) -> oneshot::Receiver<Result<Bytes, ApiError>> {
@@ -91,7 +90,11 @@ impl SharedStreams {
     }
 }
 
-async fn run_stream(channel: Channel, service: &'static str, calls: mpsc::Receiver<UnsentCall>) {
+async fn run_stream(
+    channel: ProcessChannel,
+    service: &'static str,
+    calls: mpsc::Receiver<UnsentCall>,
+) {
     let (out, messages) = mpsc::channel(1);
     let callers = WaitingCallers::default();
     let sending = async {
@@ -145,7 +148,7 @@ async fn send_calls(
 }
 
 async fn receive_answers(
-    channel: Channel,
+    channel: ProcessChannel,
     service: &'static str,
     messages: mpsc::Receiver<Bytes>,
     callers: &WaitingCallers,

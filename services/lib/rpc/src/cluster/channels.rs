@@ -1,7 +1,8 @@
 //! Keeps one gRPC channel for each address. A channel reconnects by itself; keep-alive pings detect
-//! a dead peer.
+//! a dead peer. The channel to this process's own address does not use the network, see
+//! `calls::process_channel`.
 
-use crate::calls::{RpcMethod, SharedStreams, begin_remote_attempt, call_once, finish_timer};
+use crate::calls::{RpcMethod, SharedStreams, begin_remote_attempt, call_once, finish_timer, OwnRoutes, OwnServices, ProcessChannel};
 use crate::tls::TlsIdentity;
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
@@ -11,10 +12,12 @@ use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::net::TcpStream;
+use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
+use tonic::service::Routes;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
@@ -33,8 +36,10 @@ const WINDOW_BYTES: u32 = 4 * 1024 * 1024;
 type OpenChannelFn = Box<dyn Fn(Endpoint) -> Channel + Send + Sync>;
 
 pub struct ChannelPool {
-    channels: Mutex<HashMap<Arc<str>, (Channel, SharedStreams)>>,
+    channels: Mutex<HashMap<Arc<str>, (ProcessChannel, SharedStreams)>>,
     open_channel: OpenChannelFn,
+    own_address: OnceLock<Arc<str>>,
+    own_routes: watch::Sender<OwnRoutes>,
 }
 
 impl ChannelPool {
@@ -55,11 +60,29 @@ impl ChannelPool {
 
     /// Uses any other kind of connection.
     pub fn with_connector(open_channel: OpenChannelFn) -> Self {
-        Self { channels: Mutex::default(), open_channel }
+        let (channels, own_address, own_routes) = Default::default();
+        Self { channels, open_channel, own_address, own_routes }
+    }
+
+    /// From now on, calls to this address stay in the process. They wait for
+    /// `LocalRoles::serve_within_process`. Only the first call has an effect.
+    pub fn set_own_address(&self, address: Arc<str>) {
+        self.own_address.get_or_init(|| address);
+    }
+
+    pub(crate) fn is_own_address(&self, address: &str) -> bool {
+        self.own_address.get().is_some_and(|own| **own == *address)
+    }
+
+    pub(crate) fn serve_own_address(&self, routes: Routes) -> OwnServices {
+        OwnServices::publish(routes, &self.own_routes)
     }
 
     /// Returns the channel to `host:port`. It connects when first used.
-    pub fn channel_to(&self, address: &str) -> Result<Channel, ApiError> {
+    pub fn channel_to(&self, address: &str) -> Result<ProcessChannel, ApiError> {
+        if self.is_own_address(address) {
+            return Ok(ProcessChannel::within_process(self.own_routes.subscribe()));
+        }
         self.with_channel(address, |channel, _| channel.clone())
     }
 
@@ -71,7 +94,13 @@ impl ChannelPool {
         request: Bytes,
         deadline: Duration,
     ) -> Result<Bytes, ApiError> {
-        let Some(call) = SharedStreams::prepare_call(method, &request, deadline) else {
+        // Within the process, a shared stream would only add tasks that must wake each other.
+        let shared_call = if self.is_own_address(address) {
+            None
+        } else {
+            SharedStreams::prepare_call(method, &request, deadline)
+        };
+        let Some(call) = shared_call else {
             return Box::pin(call_once(self.channel_to(address)?, method, request, deadline)).await;
         };
 
@@ -88,7 +117,7 @@ impl ChannelPool {
     fn with_channel<T>(
         &self,
         address: &str,
-        action: impl FnOnce(&Channel, &mut SharedStreams) -> T,
+        action: impl FnOnce(&ProcessChannel, &mut SharedStreams) -> T,
     ) -> Result<T, ApiError> {
         let mut open = self.channels.lock();
         if let Some((channel, streams)) = open.get_mut(address) {
@@ -99,7 +128,7 @@ impl ChannelPool {
             // longer exist.
             open.clear();
         }
-        let channel = (self.open_channel)(configure_endpoint(address)?);
+        let channel = (self.open_channel)(configure_endpoint(address)?).into();
         let (channel, streams) =
             open.entry(address.into()).or_insert((channel, SharedStreams::default()));
         Ok(action(channel, streams))
@@ -143,7 +172,38 @@ fn configure_endpoint(address: &str) -> Result<Endpoint, ApiError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::calls::RoleService;
     use crate::tls::create_local_ca_and_certificate;
+
+    #[tokio::test(start_paused = true)]
+    async fn own_address_is_served_without_the_network() {
+        let pool = ChannelPool::with_connector(Box::new(|_| panic!("the call used the network")));
+        pool.set_own_address("node-1:7100".into());
+        let call = |name: &'static str| {
+            let method = RpcMethod::json("test.Echo", name);
+            pool.call_process("node-1:7100", method, name.into(), Duration::from_secs(1))
+        };
+        let answer = |name: String, request| async move {
+            match name.as_str() {
+                "moved" => Err(ApiError::OwnedByOtherNode),
+                "stuck" => std::future::pending().await,
+                "broken" => panic!("the role has a bug"),
+                _ => Ok(request),
+            }
+        };
+        let routes = RoleService::new("test.Echo", answer).add_to_routes(Routes::default());
+
+        let mut early_call = Box::pin(call("early"));
+        assert!(futures::poll!(&mut early_call).is_pending());
+        let services = pool.serve_own_address(routes);
+
+        assert_eq!(early_call.await, Ok("early".into()));
+        assert_eq!(call("moved").await, Err(ApiError::OwnedByOtherNode));
+        assert!(matches!(call("stuck").await, Err(ApiError::Unavailable { .. })));
+        assert!(call("broken").await.is_err());
+        drop(services);
+        assert!(matches!(call("late").await, Err(ApiError::Unavailable { .. })));
+    }
 
     #[tokio::test]
     async fn handshake_finishes_after_its_caller_has_given_up() {

@@ -5,7 +5,7 @@ use super::voters::VoterPool;
 use crate::api::cluster_view::ClusterView;
 use crate::api::presence::PresenceChange;
 use crate::api::voter::ClusterUpdate;
-use crate::calls::receive_updates;
+use crate::calls::{ProcessChannel, receive_updates};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::{AgentDelta, AgentView};
 use frontdesk_proto::ApiError;
@@ -17,7 +17,6 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{broadcast, watch};
-use tonic::transport::Channel;
 
 /// A stream that is silent for this long counts as dead. A live one sends something at least every
 /// second.
@@ -73,8 +72,14 @@ pub(super) async fn follow_presence_group(
             }
         };
 
-        let end = follow_voter(channel, request, &view_sender, &agent_changes, &agents).await;
+        let end = tokio::select! {
+            biased;
+            end = follow_voter(channel, request, &view_sender, &agent_changes, &agents) => Some(end),
+            () = voters.return_to_own_voter(voter_index) => None,
+        };
         *agents.lock() = StreamedAgents::default();
+        let Some(end) = end else { continue };
+
         tracing::debug!(error = ?end.err(), "lost the updates of a voter, asking another one");
         voters.prefer_next_voter(voter_index);
         let pause = SWITCH_BACKOFF.pause(0);
@@ -83,7 +88,7 @@ pub(super) async fn follow_presence_group(
 }
 
 async fn follow_voter(
-    channel: Channel,
+    channel: ProcessChannel,
     request: WatchClusterRequest,
     view_sender: &watch::Sender<Arc<ClusterView>>,
     agent_changes: &broadcast::Sender<PresenceChange>,

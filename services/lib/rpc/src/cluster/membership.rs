@@ -3,6 +3,7 @@
 
 use super::voter_clocks::VoterClocks;
 use super::voters::VoterClient;
+use crate::api::cluster_view::ClusterView;
 use crate::api::voter::Voter as _;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::format::DataFormat;
@@ -33,6 +34,14 @@ pub(super) struct OwnNode {
     pub(super) delivery_key: Option<DeliveryKey>,
 }
 
+impl OwnNode {
+    /// Each role is an entry of its own in the Raft log, so a change of the leader may keep only the
+    /// first ones.
+    fn has_joined_partly(&self, view: &ClusterView) -> bool {
+        view.find_node(&self.node_id).is_some_and(|node| node.roles.len() < self.roles.len())
+    }
+}
+
 pub fn find_stuck_shard_task() -> Option<&'static str> {
     SHARD_TASKS.into_iter().find(|task| is_any_task_stuck(task, STUCK_AFTER))
 }
@@ -43,6 +52,7 @@ pub(super) async fn maintain_membership(
     own_node: OwnNode,
     voters: VoterClient,
     voter_clocks: VoterClocks,
+    view: watch::Receiver<Arc<ClusterView>>,
     joined: watch::Sender<bool>,
     last_turn: watch::Sender<Instant>,
 ) {
@@ -60,7 +70,9 @@ pub(super) async fn maintain_membership(
             continue;
         }
 
-        match WorkCause::Periodic.apply_to(voters.report_heartbeat(&own_node.node_id)).await {
+        let has_joined_partly = own_node.has_joined_partly(&view.borrow());
+        let is_known = WorkCause::Periodic.apply_to(voters.report_heartbeat(&own_node.node_id)).await;
+        match is_known.map(|is_known| is_known && !has_joined_partly) {
             Ok(true) => drop(joined.send_replace(true)),
             Ok(false) => {
                 joined.send_replace(false);
@@ -91,14 +103,18 @@ pub(super) async fn maintain_membership(
 }
 
 async fn join_cluster(own_node: &OwnNode, voters: &VoterClient) -> Result<(), ApiError> {
-    for role in &own_node.roles {
+    let build_proposal = |role: NodeRole| {
         let node = own_node.node_id.clone();
-        let role = *role;
         let address = own_node.address.clone();
         let delivery_key = own_node.delivery_key;
         let newest_format = DataFormat::NEWEST;
         let join = PresenceAction::JoinNode { node, role, address, delivery_key, newest_format };
-        match propose_action(voters, join).await? {
+        (RequestId::from_uuid(Uuid::now_v7()), join)
+    };
+    let proposals: Vec<_> = own_node.roles.iter().copied().map(build_proposal).collect();
+
+    for reply in voters.propose_actions(proposals).await? {
+        match reply {
             PresenceReply::Rejected(rejection @ PresenceRejection::StaleNode) => {
                 return Err(ApiError::InvalidState(rejection.to_string()));
             }

@@ -130,6 +130,7 @@ impl ClusterClient {
                     own_node.clone(),
                     voter_client.clone(),
                     voter_clocks.clone(),
+                    view.clone(),
                     joined_sender,
                     turn_sender,
                 ),

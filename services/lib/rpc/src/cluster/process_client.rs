@@ -1,20 +1,19 @@
 //! A client for the calls that every process answers.
 
 use crate::calls::{
-    CallRoute, CallSender, EncodedAnswerFuture, JsonCallSender, RpcMethod, ToProcess, call_once,
-    decode_json,
+    CallRoute, CallSender, EncodedAnswerFuture, JsonCallSender, ProcessChannel, RpcMethod,
+    ToProcess, call_once, decode_json,
 };
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
 use serde::de::DeserializeOwned;
-use tonic::transport::Channel;
 
 /// Calls one process, without repeating failed calls.
-pub struct ProcessClient(Channel);
+pub struct ProcessClient(ProcessChannel);
 
 impl ProcessClient {
-    pub fn new(channel: Channel) -> Self {
-        Self(channel)
+    pub fn new(channel: impl Into<ProcessChannel>) -> Self {
+        Self(channel.into())
     }
 }
 

@@ -1,5 +1,6 @@
 //! Sends a call to the owner of a shard or to a node of a role, and repeats it while ownership
-//! moves. Every call between roles must therefore be safe to repeat.
+//! moves. Every call between roles must therefore be safe to repeat. If any node of a role may
+//! answer, this process is asked first.
 
 use super::ClusterClient;
 use crate::calls::{
@@ -7,12 +8,14 @@ use crate::calls::{
     call_once, decode_json,
 };
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_proto::ApiError;
 use frontdesk_runtime::Backoff;
 use futures::future::join_all;
 use rand::seq::IteratorRandom as _;
 use serde::de::DeserializeOwned;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -61,16 +64,30 @@ impl ClusterClient {
         };
 
         let request = &request;
-        let answer = retry_call(deadline, |left| async move {
-            let view = self.watch_cluster_view().borrow().clone();
-            let node = match shard {
-                Some(shard) => view.shard_owner(role, shard),
-                None => view.nodes_with_role(role).choose(&mut rand::rng()),
+        // Later attempts may go to any node, because this one may be alone with its problem.
+        let mut prefers_own_node = shard.is_none() && self.has_role(role);
+        let answer = retry_call(deadline, |left| {
+            let address = if std::mem::take(&mut prefers_own_node) {
+                Ok(self.own_node.address.clone())
+            } else {
+                self.choose_address(role, shard)
             };
-            let address = &node.ok_or_else(|| no_live_node_error(role))?.address;
-            self.channel_pool().call_process(address, method, request.clone(), left).await
+            async move {
+                let address = address?;
+                self.channel_pool().call_process(&address, method, request.clone(), left).await
+            }
         });
         answer.await
+    }
+
+    /// The address of the shard's owner, or of a random node of the role.
+    fn choose_address(&self, role: NodeRole, shard: Option<ShardId>) -> Result<Arc<str>, ApiError> {
+        let view = self.view.borrow();
+        let node = match shard {
+            Some(shard) => view.shard_owner(role, shard),
+            None => view.nodes_with_role(role).choose(&mut rand::rng()),
+        };
+        node.map(|node| node.address.clone()).ok_or_else(|| no_live_node_error(role))
     }
 }
 

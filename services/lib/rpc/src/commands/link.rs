@@ -6,6 +6,7 @@
 use super::queued_call::QueuedCall;
 use super::shard_queue::{LinkId, RoutedCall, ShardQueues};
 use crate::ApiError;
+use crate::calls::ProcessChannel;
 use frontdesk_core::cluster::shard::{SHARD_COUNT, ShardId};
 use frontdesk_proto::convert::{error_from_rpc_status, trace_context_to_proto};
 use frontdesk_proto::internal::sessions_service_client::SessionsServiceClient;
@@ -18,7 +19,6 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
-use tonic::transport::Channel;
 
 /// Calls that may wait for one link.
 const MAX_QUEUED_CALLS: usize = 8_192;
@@ -49,7 +49,7 @@ pub(super) struct LinkSenders {
 /// Creates a link and the task that runs it. The task ends with the stream or with `stop`.
 pub(super) fn create_link(
     id: LinkId,
-    channel: Channel,
+    channel: ProcessChannel,
     queues: Arc<ShardQueues>,
     stop: CancellationToken,
 ) -> (LinkSenders, impl Future<Output = ()> + Send + 'static) {
@@ -80,7 +80,7 @@ struct OwnerLink {
 }
 
 impl OwnerLink {
-    async fn run_link(mut self, channel: Channel, stop: CancellationToken) {
+    async fn run_link(mut self, channel: ProcessChannel, stop: CancellationToken) {
         let ended = tokio::select! {
             ended = self.exchange_messages(channel) => ended,
             () = stop.cancelled() => Ok(()),
@@ -91,7 +91,7 @@ impl OwnerLink {
         self.requeue_all_calls();
     }
 
-    async fn exchange_messages(&mut self, channel: Channel) -> Result<(), ApiError> {
+    async fn exchange_messages(&mut self, channel: ProcessChannel) -> Result<(), ApiError> {
         let (out, messages) = mpsc::channel::<OpenLinkRequest>(MAX_QUEUED_MESSAGES);
         let mut client = SessionsServiceClient::new(channel).max_decoding_message_size(usize::MAX);
         let opened = client.open_link(ReceiverStream::new(messages));

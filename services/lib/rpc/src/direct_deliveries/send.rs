@@ -3,6 +3,7 @@
 
 use crate::ApiError;
 use crate::ClusterClient;
+use crate::calls::ProcessChannel;
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
 use frontdesk_proto::convert::error_from_rpc_status;
@@ -73,7 +74,7 @@ impl DirectDeliverySender {
 
 async fn stream_to_gateway(
     gateway: NodeId,
-    mut client: GatewayServiceClient<tonic::transport::Channel>,
+    mut client: GatewayServiceClient<ProcessChannel>,
     mut queued_batches: mpsc::Receiver<Bytes>,
 ) {
     let (out, stream) = mpsc::channel(MAX_QUEUED_MESSAGES);

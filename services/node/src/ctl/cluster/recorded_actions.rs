@@ -14,6 +14,7 @@ use frontdesk_desk_core::audit::{AuditAction, AuditEntry, MAX_SUBJECT_BYTES};
 use frontdesk_desk_rpc::desk::Desk as _;
 use frontdesk_desk_rpc::remote_desk::RemoteDesk;
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::changes::ChangeFeed;
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -55,7 +56,7 @@ async fn write_audit_entry_per_site(
         return Err(ApiError::unavailable("no desk process is running"));
     }
 
-    let desk = RemoteDesk::new(connection.cluster.clone());
+    let desk = RemoteDesk::new(connection.cluster.clone(), ChangeFeed::default());
     let author = current_operator();
     details["certificate"] =
         client_certificate_subject(connection).map_or(Value::Null, Value::String);
