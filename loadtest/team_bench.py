@@ -1,7 +1,8 @@
 """Measures what a large team costs, and prints a table with a column for each build.
 
-A measurement is `cluster:AGENTS`, `one-process:AGENTS`, `idle-sites:COUNT`, `conversation` or `overload`.
-The first two run the scenario large-team. Its agents chat without workspaces at first, so that one
+A measurement is `cluster:AGENTS`, `nodes:AGENTS`, `one-process:AGENTS`, `idle-sites:COUNT`, `conversation` or `overload`.
+The first three run the scenario large-team, with a process for each role, on three nodes with all roles, or on SQLite.
+Its agents chat without workspaces at first, so that one
 run shows what the workspaces add. In a cluster, a gateway is killed at the end.
 """
 
@@ -20,9 +21,14 @@ import bench
 from bench import CHEAP_PASSWORDS, CLUSTER, ONE_PROCESS, p99_ms, phase_rate, running_server
 from desk_bench import DAY_MS, NOW_MS, Caller, Postgres, Sqlite
 
-ALL = ["cluster:250", "cluster:1000", "cluster:5000", "one-process:1000", "idle-sites:1000", "conversation", "overload"]
+ALL = ["cluster:250", "cluster:1000", "cluster:5000", "nodes:1000", "one-process:1000", "idle-sites:1000", "conversation", "overload"]
 # Two gateways must hold all connections with 20,000 open files each.
-COMMANDS = {Postgres: (*CLUSTER, "--gateways", "3"), Sqlite: ONE_PROCESS}
+# Each shape has its command, its database, and the gateway that is killed.
+SHAPES = {
+    "cluster": ((*CLUSTER, "--gateways", "3"), Postgres, "gateway-2"),
+    "nodes": ((*CLUSTER, "--nodes", "3"), Postgres, "node-2"),
+    "one-process": (ONE_PROCESS, Sqlite, None),
+}
 # The voters remember their ports.
 RESTARTABLE_CLUSTER = ("cluster", "up", "--base-port", "27000")
 OFFICE_IP = "127.1.0.1"
@@ -79,7 +85,7 @@ def fill_history(server, database, count):
         database.run("CHECKPOINT")
 
 
-def plan_team_scenario(agents, workspace, kills_gateway, options):
+def plan_team_scenario(agents, workspace, killed_gateway, options):
     """Only the phase `steady` counts for the verdict."""
     scenario = bench.read_scenario("large-team")
     arrive, steady = scenario["phases"]
@@ -97,10 +103,10 @@ def plan_team_scenario(agents, workspace, kills_gateway, options):
     opening_at = warm_up["arrive"] + warm_up["without"]
     opening = {"from": opening_at, "to": opening_at + opening_seconds}
     scenario["agents"] |= {"workspace": workspace, "workspace_after_seconds": opening}
-    if kills_gateway:
+    if killed_gateway:
         # The last measured messages must have arrived.
         kill_at = sum(warm_up.values()) + options.seconds + 2
-        scenario["faults"] = [{"name": "kill", "at_seconds": kill_at, "command": "$LOADTEST_SIGNAL kill gateway-2"}]
+        scenario["faults"] = [{"name": "kill", "at_seconds": kill_at, "command": f"$LOADTEST_SIGNAL kill {killed_gateway}"}]
         scenario["phases"].append(arrive | {"name": "kill", "seconds": SECONDS_AFTER_KILL})
     return scenario, scale
 
@@ -133,15 +139,16 @@ def team_figures(report, phases, staff):
     return figures
 
 
-def measure_team(kind, options, build, generator, agents):
+def measure_team(shape, options, build, generator, agents):
+    command, kind, gateway = SHAPES[shape]
     workspace = "reloading" if build == options.reloading else "pushed"
-    scenario, scale = plan_team_scenario(agents, workspace, kind is Postgres and not options.no_kill, options)
+    scenario, scale = plan_team_scenario(agents, workspace, None if options.no_kill else gateway, options)
     staff = agents + math.ceil(scenario["supervisors"]["count"] * scale)
-    with running_server(build, COMMANDS[kind], staff, default_limits=True, turns_away=True, settings=SETTINGS) as server:
+    with running_server(build, command, staff, default_limits=True, turns_away=True, settings=SETTINGS) as server:
         if history := round(options.history * scale):
             fill_history(server, kind(server), history)
         file = server.write_scenario(scenario)
-        saved = options.out / f"{workspace}-{kind.__name__.lower()}-{agents}"
+        saved = options.out / f"{workspace}-{shape}-{agents}"
         arguments = [f"--agents={agents}", f"--staff-source-ip={OFFICE_IP}", f"--html={saved}.html"]
         report, phases = bench.run_and_sample(server.memory_of_roles, server, generator, file, *arguments)
         Path(f"{saved}.json").write_text(json.dumps(report))
@@ -226,8 +233,7 @@ def main():
     options = parse_options()
     generator = options.generator or options.builds[-1] / "frontdesk-loadtest"
     measurements = {
-        "cluster": partial(measure_team, Postgres, options),
-        "one-process": partial(measure_team, Sqlite, options),
+        **{shape: partial(measure_team, shape, options) for shape in SHAPES},
         "idle-sites": partial(measure_idle_sites, options),
         "conversation": partial(bench.measure_conversation_life, CLUSTER),
         "overload": partial(bench.measure_overload, CHEAP_PASSWORDS, max_phase_seconds=options.seconds),

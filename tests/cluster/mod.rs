@@ -9,6 +9,7 @@ mod desk_database;
 mod incoming_email;
 pub(crate) mod internal_ports;
 mod linearizability;
+mod nodes;
 mod object_store;
 mod open_conversation_limit;
 mod operator_commands;
@@ -40,6 +41,11 @@ pub(crate) const TIME_BESIDE_PHASES: Duration = Duration::from_secs(120);
 /// A cluster with default settings.
 pub(crate) async fn start_cluster() -> TestCluster {
     TestCluster::start(&["--extra-agents", EXTRA_AGENT_COUNT]).await
+}
+
+/// Three nodes, each with all roles.
+pub(crate) async fn start_nodes() -> TestCluster {
+    TestCluster::start(&["--nodes", "3", "--extra-agents", EXTRA_AGENT_COUNT]).await
 }
 
 /// Twenty chats with two messages per second in total, for `seconds`.

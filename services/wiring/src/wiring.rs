@@ -7,8 +7,8 @@ use frontdesk_bus::Bus;
 use frontdesk_bus::FallbackBus;
 use frontdesk_bus::LocalBus;
 use frontdesk_bus::NumberedBus;
-use frontdesk_bus::SendDirectlyFn;
 use frontdesk_bus::OwnGatewayBus;
+use frontdesk_bus::SendDirectlyFn;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_desk_rpc::change_polling::poll_change_log;
@@ -95,14 +95,17 @@ impl Wiring {
             Arc::new(move |gateway, batch| sender.send_batch(gateway, batch));
         let bus = Arc::new(FallbackBus::new(broker, direct, direct_batches));
 
-        let numbered = Arc::new(NumberedBus::new(bus.clone(), self.node.clone()));
+        let mut routes: Arc<dyn Bus> = bus.clone();
+        if cluster.has_role(NodeRole::Gateway) && cluster.has_role(NodeRole::Sessions) {
+            routes = Arc::new(OwnGatewayBus::new(self.node.clone(), routes));
+        }
+
+        // The batches for the own gateway are numbered too, because its queue may overflow.
+        let numbered = Arc::new(NumberedBus::new(routes, self.node.clone()));
         if cluster.has_role(NodeRole::Sessions) || cluster.has_role(NodeRole::Routing) {
             self.tasks.spawn_job(number_repeat_job(numbered.clone(), cluster));
         }
         self.bus = numbered;
-        if cluster.has_role(NodeRole::Gateway) && cluster.has_role(NodeRole::Sessions) {
-            self.bus = Arc::new(OwnGatewayBus::new(self.node.clone(), bus.clone()));
-        }
         bus
     }
 

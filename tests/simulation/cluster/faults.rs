@@ -3,8 +3,9 @@
 
 use crate::cluster::engine::SimulatedFault::*;
 use crate::cluster::engine::{
-    FAULTS_END_MS, GATEWAY_PROCESSES, SESSIONS_PROCESSES, SimulatedFault, SimulationPlan,
-    all_possible_faults, assert_all_seeds_pass, assert_all_seeds_pass_with,
+    ClusterShape, FAULTS_END_MS, GATEWAY_PROCESSES, SESSIONS_PROCESSES, SimulatedFault,
+    SimulationPlan, VOTER_PROCESSES, all_possible_faults, assert_all_seeds_pass,
+    assert_all_seeds_pass_with,
 };
 use std::ops::Range;
 
@@ -221,6 +222,29 @@ fn overlapping_random_faults_break_no_promise() {
         plan
     };
     assert_all_seeds_pass(plan);
+}
+
+/// Three nodes run all roles, so a fault hits a voter, a gateway and the owner of shards at once.
+#[test]
+fn random_faults_of_nodes_break_no_promise() {
+    let of_one_node = [Crash, Freeze, Isolate, StopAndRestart];
+    let mut faults: Vec<_> =
+        of_one_node.into_iter().flat_map(|fault| VOTER_PROCESSES.map(fault)).collect();
+    faults.extend([CrashLeader, BrokerDown, BrokerLossy, JournalDown]);
+    assert_all_seeds_pass(|seed| SimulationPlan {
+        shape: ClusterShape::Nodes,
+        ..SimulationPlan::with_random_faults(5_000 + seed, &faults)
+    });
+}
+
+/// The node of the leading voter is killed, so its shards can move only after an election.
+#[test]
+fn conversations_recover_after_leading_node_is_killed() {
+    let plan =
+        |seed| SimulationPlan { shape: ClusterShape::Nodes, ..plan_with_fault(seed, CrashLeader) };
+    assert_all_seeds_pass_with(plan, |result| {
+        check_duration(7_000, result.slowest_acknowledgement_ms(AROUND_FAULT), "an acknowledgement")
+    });
 }
 
 /// A client's connection is frozen for some seconds. The client misses nothing, and nobody else is

@@ -1,6 +1,8 @@
 //! Tests the behaviour of a cluster when a process fails.
 
-use crate::cluster::{assert_passed, read_shipped_scenario, run_scenario, start_cluster};
+use crate::cluster::{
+    assert_passed, read_shipped_scenario, run_scenario, start_cluster, start_nodes,
+};
 
 /// Runs the shipped scenario: owners, gateways, the leader, the broker and the database fail in
 /// turn. No message is lost and no client receives an error.
@@ -8,6 +10,22 @@ use crate::cluster::{assert_passed, read_shipped_scenario, run_scenario, start_c
 async fn cluster_survives_the_failure_of_every_part() {
     let cluster = start_cluster().await.allow_fault_warnings();
     let result = run_scenario(&cluster, &read_shipped_scenario("cluster-faults.toml"), 120);
+    assert_passed(&result);
+    assert_eq!(result.faults.len(), 8, "the run must cause all faults");
+    cluster.stop();
+}
+
+/// The same faults, but each process that fails takes a voter, a gateway and shards of all roles
+/// with it.
+#[tokio::test(flavor = "multi_thread")]
+async fn nodes_survive_the_failure_of_every_part() {
+    let cluster = start_nodes().await.allow_fault_warnings();
+    let scenario = read_shipped_scenario("cluster-faults.toml")
+        .replace("sessions-", "node-")
+        .replace("gateway-1", "node-3")
+        // The leader's node also owns shards, so the limit is that for a killed owner.
+        .replace("recovery.kill-leader < 5s", "recovery.kill-leader < 8s");
+    let result = run_scenario(&cluster, &scenario, 120);
     assert_passed(&result);
     assert_eq!(result.faults.len(), 8, "the run must cause all faults");
     cluster.stop();

@@ -17,7 +17,10 @@ mod subscription_queue;
 #[cfg(test)]
 mod testing;
 
-pub use redis_bus::{fuzzing, FindDeliveryKeyFn, RedisBus, RedisServerStatus, RedisSettings, RedisSettingsError, read_redis_status};
+pub use redis_bus::{
+    FindDeliveryKeyFn, RedisBus, RedisServerStatus, RedisSettings, RedisSettingsError, fuzzing,
+    read_redis_status,
+};
 
 pub use fallback::{FallbackBus, SendDirectlyFn};
 pub use local_bus::LocalBus;

@@ -99,7 +99,7 @@ mod tests {
         let (fixture, id, _) = SessionsFixture::with_chat().await;
         let mut before = fixture.summary(id).await;
         let snooze = Snooze { since: before.started_at, until: None, wakes_on: WakesOn::Reply };
-        before.phase = ConversationPhase::Snoozed(snooze);
+        before.phase = ConversationPhase::Snoozed(Box::new(snooze));
         before.agent_read_seq = before.head_seq;
 
         let mut after = before.clone();

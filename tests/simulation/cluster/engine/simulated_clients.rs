@@ -4,9 +4,7 @@
 use super::client_records::{ReceivedEvent, SentMessage, SharedClientRecords};
 use super::simulated_desk::agent_email;
 use super::simulated_network;
-use super::simulation_plan::{
-    GATEWAY_PROCESSES, LAST_MESSAGE_MS, SIMULATION_END_MS, SimulationPlan,
-};
+use super::simulation_plan::{ClusterShape, LAST_MESSAGE_MS, SIMULATION_END_MS, SimulationPlan};
 use crate::simulated_time_and_randomness::elapsed_ms;
 use frontdesk_client::{
     ClientSession, ClientSessionSettings, GatewayAddress, SessionUpdate, TokenClient, TokenError,
@@ -35,25 +33,29 @@ const START_POLL_INTERVAL: Duration = Duration::from_millis(50);
 const REPEAT_BEFORE_END_MS: u64 = 5_000;
 const SNOOZE_SECONDS: i64 = 2;
 
-pub(super) fn gateway_addresses() -> Vec<GatewayAddress> {
+pub(super) fn gateway_addresses(shape: ClusterShape) -> Vec<GatewayAddress> {
     let address = |host: &str| -> GatewayAddress {
         format!("http://{host}:{}", simulated_network::PUBLIC_PORT)
             .parse()
             .expect("invalid address")
     };
-    GATEWAY_PROCESSES
-        .into_iter()
+    shape
+        .gateways()
+        .iter()
         .map(|host| address(host).with_connector(simulated_network::client_dial()))
         .collect()
 }
 
 /// Tries one gateway after the other until one issues a token.
-async fn open_session<F, T>(mut request_token: impl FnMut(TokenClient) -> F) -> ClientSession
+async fn open_session<F, T>(
+    shape: ClusterShape,
+    mut request_token: impl FnMut(TokenClient) -> F,
+) -> ClientSession
 where
     F: Future<Output = Result<T, TokenError>>,
     T: Into<String>,
 {
-    let addresses = gateway_addresses();
+    let addresses = gateway_addresses(shape);
     for attempt in 0.. {
         let tokens =
             TokenClient::new(&addresses[attempt % addresses.len()]).expect("invalid address");
@@ -200,7 +202,7 @@ pub(crate) async fn run_visitor(
     visitor_number: usize,
 ) -> turmoil::Result {
     sleep_until_elapsed(rand::rng().random_range(plan.arrivals_ms)).await;
-    let session = open_session(|tokens| async move {
+    let session = open_session(plan.shape, |tokens| async move {
         tokens.issue_visitor_token(SITE_KEY).await.map(|token| token.token)
     })
     .await;
@@ -231,7 +233,7 @@ pub(crate) async fn run_visitor(
     client.receive_until(instant_at_elapsed(SIMULATION_END_MS - REPEAT_BEFORE_END_MS)).await;
     // Repeated long afterwards, the message must get the same answer and create no new event.
     client.submit_message(&conversation, "m1".into(), format!("{} says 1", client.name));
-    let mut second_client = open_second_tab(&client, token, &conversation);
+    let mut second_client = open_second_tab(plan.shape, &client, token, &conversation);
     tokio::join!(
         client.receive_until(instant_at_elapsed(SIMULATION_END_MS)),
         second_client.receive_until(instant_at_elapsed(SIMULATION_END_MS))
@@ -241,11 +243,12 @@ pub(crate) async fn run_visitor(
 
 /// A second tab of the same visitor, which has not received anything yet.
 fn open_second_tab(
+    shape: ClusterShape,
     first_client: &SimulatedClient,
     token: String,
     conversation: &str,
 ) -> SimulatedClient {
-    let mut addresses = gateway_addresses();
+    let mut addresses = gateway_addresses(shape);
     addresses.reverse();
     let settings = ClientSessionSettings::new(addresses[0].clone(), Transport::Grpc, token);
     let session = ClientSession::new(ClientSessionSettings { addresses, ..settings });
@@ -269,13 +272,14 @@ fn instant_at_elapsed(elapsed_target_ms: u64) -> Instant {
 
 /// Comes online, accepts offers and answers messages.
 pub(crate) async fn run_agent(
+    plan: SimulationPlan,
     records: SharedClientRecords,
     agent_number: usize,
-    snoozes: bool,
 ) -> turmoil::Result {
+    let snoozes = plan.agents_snooze;
     // By then, the first processes of the cluster are running.
     sleep_until_elapsed(1_500).await;
-    let session = open_session(|tokens| async move {
+    let session = open_session(plan.shape, |tokens| async move {
         tokens.sign_in("demo", &agent_email(agent_number), PASSWORD).await.map(|token| token.token)
     })
     .await;

@@ -2,6 +2,7 @@
 
 use super::client_records::SharedClientRecords;
 use super::simulated_clients::{gateway_addresses, sleep_until_elapsed};
+use super::simulation_plan::ClusterShape;
 use crate::simulated_time_and_randomness::elapsed_ms;
 use frontdesk_client::{
     ClientSession, ClientSessionSettings, SessionUpdate, TokenClient, Transport,
@@ -17,8 +18,11 @@ pub(super) const SPIKE_APPEND_MS: u64 = 5;
 /// A chat needs four appends. The plan's other visitors use 12 a second.
 pub(crate) const SPIKE_CAPACITY_PER_SECOND: u64 = (1_000 / SPIKE_APPEND_MS - 12) / 4;
 
-pub(super) async fn run_crowd(records: SharedClientRecords) -> turmoil::Result {
-    let addresses = &gateway_addresses();
+pub(super) async fn run_crowd(
+    shape: ClusterShape,
+    records: SharedClientRecords,
+) -> turmoil::Result {
+    let addresses = &gateway_addresses(shape);
     let records = &records;
     let tokens = &addresses.iter().map(TokenClient::new).collect::<Result<Vec<_>, _>>()?;
     let gap_ms = 1_000 / SPIKE_CAPACITY_PER_SECOND as usize;

@@ -72,10 +72,10 @@ struct SimulatedClusterNode {
 }
 
 impl SimulatedClusterNode {
-    fn join_cluster(services: &SimulatedServices, name: &str, role: NodeRole) -> Result<Self> {
+    fn join_cluster(services: &SimulatedServices, name: &str, roles: &[NodeRole]) -> Result<Self> {
         let settings = ClusterSettings {
             node: build_node_id(name, rand::random())?,
-            roles: vec![role],
+            roles: roles.to_vec(),
             address: Arc::from(internal_address(name)),
             voter_addresses: VOTER_PROCESSES
                 .into_iter()
@@ -93,8 +93,9 @@ impl SimulatedClusterNode {
 
     /// Serves until `work` has ended and the process has left the cluster.
     async fn serve_during(mut self, work: impl Future<Output = Result>) -> Result {
-        let roles =
-            self.wiring.finish_start().add_process(Arc::new(DirectEventPublisher(self.bus)));
+        let publisher = Arc::new(DirectEventPublisher(self.bus));
+        self.wiring.serve(|services| services.add_process(publisher));
+        let roles = self.wiring.finish_start();
         let serving =
             simulated_network::serve_routes(simulated_network::INTERNAL_PORT, build_router(roles));
         let life = async {
@@ -130,8 +131,11 @@ impl ProcessCalls for DirectEventPublisher {
     }
 }
 
-/// Runs a voter; `voter_index` counts from 0.
-pub(crate) async fn run_voter(services: SimulatedServices, voter_index: usize) -> Result {
+/// `voter_index` counts from 0.
+async fn start_voter(
+    services: SimulatedServices,
+    voter_index: usize,
+) -> Result<Arc<PresenceService>> {
     let numbered_voters = VOTER_PROCESSES.into_iter().zip(1..);
     let settings = PresenceSettings {
         folder: PathBuf::new(),
@@ -159,9 +163,32 @@ pub(crate) async fn run_voter(services: SimulatedServices, voter_index: usize) -
             }
         }
     });
+    Ok(presence)
+}
+
+pub(crate) async fn run_voter(services: SimulatedServices, voter_index: usize) -> Result {
+    let presence = start_voter(services, voter_index).await?;
     let roles = presence.presence_group().register_voter_services(LocalRoles::default());
     Ok(simulated_network::serve_routes(simulated_network::INTERNAL_PORT, build_router(roles))
         .await?)
+}
+
+/// Runs a voter with all roles of the engine and a gateway.
+pub(crate) async fn run_node(
+    services: SimulatedServices,
+    name: &str,
+    stop_receiver: watch::Receiver<bool>,
+) -> Result {
+    let roles = [NodeRole::Sessions, NodeRole::Queueing, NodeRole::Routing, NodeRole::Gateway];
+    let voter_index = VOTER_PROCESSES.iter().position(|voter| *voter == name).ok_or("no voter")?;
+    let mut node = SimulatedClusterNode::join_cluster(&services, name, &roles)?;
+
+    node.wiring.host_voter(start_voter(services.clone(), voter_index).await?);
+    let journal = services.journal.connect_process(name);
+    node.wiring.start_sessions(&Default::default(), journal, &[]).await?;
+    node.wiring.start_queueing(&Default::default());
+    node.wiring.start_routing(&Default::default());
+    serve_clients(services, node, stop_receiver).await
 }
 
 /// Runs a `sessions` process, which owns conversations.
@@ -170,7 +197,7 @@ pub(crate) async fn run_sessions_process(
     name: &str,
     stop_receiver: watch::Receiver<bool>,
 ) -> Result {
-    let mut node = SimulatedClusterNode::join_cluster(&services, name, NodeRole::Sessions)?;
+    let mut node = SimulatedClusterNode::join_cluster(&services, name, &[NodeRole::Sessions])?;
     let connect_observer = |role| -> Arc<dyn ConversationObserver> {
         let observer = Arc::new(RemoteConversationObserver::new(node.cluster_client.clone(), role));
         Arc::new(UnreliablePushes { observer, is_unreliable: services.are_pushes_lossy.clone() })
@@ -189,7 +216,7 @@ pub(crate) async fn run_queueing_process(
     name: &str,
     stop_receiver: watch::Receiver<bool>,
 ) -> Result {
-    let mut node = SimulatedClusterNode::join_cluster(&services, name, NodeRole::Queueing)?;
+    let mut node = SimulatedClusterNode::join_cluster(&services, name, &[NodeRole::Queueing])?;
     node.wiring.start_queueing(&Default::default());
     node.serve_during(wait_for_stop(stop_receiver)).await
 }
@@ -199,7 +226,7 @@ pub(crate) async fn run_routing_process(
     name: &str,
     stop_receiver: watch::Receiver<bool>,
 ) -> Result {
-    let mut node = SimulatedClusterNode::join_cluster(&services, name, NodeRole::Routing)?;
+    let mut node = SimulatedClusterNode::join_cluster(&services, name, &[NodeRole::Routing])?;
     if matches!(services.bug, Some(SimulatedBug::NoReservationExpiry)) {
         let presence = RemotePresence::new(node.cluster_client.clone());
         node.wiring.peers.presence = Some(Arc::new(EndlessReservations(presence)));
@@ -214,7 +241,15 @@ pub(crate) async fn run_gateway(
     name: &str,
     stop_receiver: watch::Receiver<bool>,
 ) -> Result {
-    let mut node = SimulatedClusterNode::join_cluster(&services, name, NodeRole::Gateway)?;
+    let node = SimulatedClusterNode::join_cluster(&services, name, &[NodeRole::Gateway])?;
+    serve_clients(services, node, stop_receiver).await
+}
+
+async fn serve_clients(
+    services: SimulatedServices,
+    mut node: SimulatedClusterNode,
+    stop_receiver: watch::Receiver<bool>,
+) -> Result {
     let always_ready = Arc::new(|| std::future::ready(Ok(())).boxed());
     let deps = node.wiring.connect_gateway(Arc::new(NoAttachmentBlobs), always_ready);
     if services.has_busy_staff {

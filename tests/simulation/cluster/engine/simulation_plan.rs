@@ -21,8 +21,30 @@ pub(crate) const QUEUEING_PROCESSES: [&str; 2] = ["q1", "q2"];
 pub(crate) const ROUTING_PROCESSES: [&str; 2] = ["r1", "r2"];
 pub(crate) const GATEWAY_PROCESSES: [&str; 2] = ["g1", "g2"];
 
-/// All processes of the cluster.
-pub(crate) fn all_processes() -> impl Iterator<Item = &'static str> {
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ClusterShape {
+    ProcessForEachRole,
+    /// The voters run all other roles too.
+    Nodes,
+}
+
+impl ClusterShape {
+    pub(crate) fn processes(self) -> Vec<&'static str> {
+        match self {
+            Self::ProcessForEachRole => single_role_processes().collect(),
+            Self::Nodes => VOTER_PROCESSES.into(),
+        }
+    }
+
+    pub(crate) fn gateways(self) -> &'static [&'static str] {
+        match self {
+            Self::ProcessForEachRole => &GATEWAY_PROCESSES,
+            Self::Nodes => &VOTER_PROCESSES,
+        }
+    }
+}
+
+fn single_role_processes() -> impl Iterator<Item = &'static str> {
     VOTER_PROCESSES
         .into_iter()
         .chain(SESSIONS_PROCESSES)
@@ -79,6 +101,7 @@ pub(crate) struct ScheduledFault {
 #[derive(Debug, Clone)]
 pub(crate) struct SimulationPlan {
     pub(crate) seed: u64,
+    pub(crate) shape: ClusterShape,
     pub(crate) visitors: usize,
     pub(crate) agents: usize,
     /// Chats that each agent may have at once.
@@ -102,6 +125,7 @@ impl SimulationPlan {
     pub(crate) fn without_faults(seed: u64) -> Self {
         Self {
             seed,
+            shape: ClusterShape::ProcessForEachRole,
             visitors: 4,
             agents: 3,
             capacity: 2,
@@ -152,7 +176,7 @@ impl SimulationPlan {
 
 /// Every kind of fault for every process that it can affect.
 pub(crate) fn all_possible_faults() -> Vec<SimulatedFault> {
-    let crashes = all_processes().map(SimulatedFault::Crash);
+    let crashes = single_role_processes().map(SimulatedFault::Crash);
     let frozen =
         SESSIONS_PROCESSES.into_iter().chain(ROUTING_PROCESSES).map(SimulatedFault::Freeze);
     let isolated = SESSIONS_PROCESSES

@@ -7,12 +7,12 @@ use super::simulated_crowd::run_crowd;
 use super::simulated_desk::build_desk;
 use super::simulated_journal::SimulatedJournal;
 use super::simulated_processes::{
-    SimulatedServices, run_gateway, run_queueing_process, run_routing_process,
+    SimulatedServices, run_gateway, run_node, run_queueing_process, run_routing_process,
     run_sessions_process, run_voter,
 };
 use super::simulation_plan::{
-    FAULTS_END_MS, GATEWAY_PROCESSES, QUEUEING_PROCESSES, ROUTING_PROCESSES, SESSIONS_PROCESSES,
-    SIMULATION_END_MS, SimulatedFault, SimulationPlan, VOTER_PROCESSES, all_processes,
+    ClusterShape, FAULTS_END_MS, GATEWAY_PROCESSES, QUEUEING_PROCESSES, ROUTING_PROCESSES,
+    SESSIONS_PROCESSES, SIMULATION_END_MS, SimulatedFault, SimulationPlan, VOTER_PROCESSES,
 };
 use crate::simulated_time_and_randomness;
 use frontdesk_core::presence::ReservationState;
@@ -106,6 +106,7 @@ pub(crate) fn run_simulation(plan: SimulationPlan) -> ClusterSimulationResult {
 
 struct SimulatedCluster {
     sim: Sim<'static>,
+    shape: ClusterShape,
     services: SimulatedServices,
     client_records: SharedClientRecords,
     stop_senders: BTreeMap<&'static str, watch::Sender<bool>>,
@@ -137,15 +138,17 @@ impl SimulatedCluster {
             has_busy_staff: plan.has_busy_staff,
         };
 
-        let stop_senders = all_processes().map(|name| (name, watch::Sender::new(false))).collect();
+        let shape = plan.shape;
+        let stop_senders =
+            shape.processes().into_iter().map(|name| (name, watch::Sender::new(false))).collect();
         let client_records = SharedClientRecords::default();
-        start_processes(&mut sim, &services, &stop_senders);
+        start_processes(&mut sim, shape, &services, &stop_senders);
         start_clients(&mut sim, plan, &client_records);
         if plan.has_spike {
             services.journal.lock_data().busy_until_ms = Some(0);
-            sim.client("crowd", run_crowd(client_records.clone()));
+            sim.client("crowd", run_crowd(shape, client_records.clone()));
         }
-        Self { sim, services, client_records, stop_senders }
+        Self { sim, shape, services, client_records, stop_senders }
     }
 
     /// Checks that no agent exceeds its capacity and no offer reserves a slot forever.
@@ -218,7 +221,7 @@ impl SimulatedCluster {
             }
             SimulatedFault::JournalDown => self.services.journal.lock_data().is_down = is_active,
             SimulatedFault::StallClient(client) => {
-                for gateway in GATEWAY_PROCESSES {
+                for &gateway in self.shape.gateways() {
                     match is_active {
                         true => self.sim.hold(*client, gateway),
                         false => self.sim.release(*client, gateway),
@@ -229,7 +232,7 @@ impl SimulatedCluster {
     }
 
     fn end_all_faults(&mut self) {
-        let processes: Vec<&str> = all_processes().collect();
+        let processes = self.shape.processes();
         for (n, first) in processes.iter().enumerate() {
             for other in &processes[n + 1..] {
                 self.sim.repair(*first, *other);
@@ -256,7 +259,8 @@ impl SimulatedCluster {
     }
 
     fn set_process_isolated(&mut self, name: &str, is_isolated: bool) {
-        let others: Vec<&str> = all_processes().filter(|other| *other != name).collect();
+        let mut others = self.shape.processes();
+        others.retain(|other| *other != name);
         self.set_partitioned(&[name], &others, is_isolated);
     }
 
@@ -282,9 +286,14 @@ type StopSenders = BTreeMap<&'static str, watch::Sender<bool>>;
 
 fn start_processes(
     sim: &mut Sim<'static>,
+    shape: ClusterShape,
     services: &SimulatedServices,
     stop_senders: &StopSenders,
 ) {
+    if shape == ClusterShape::Nodes {
+        return start_role(sim, services, stop_senders, VOTER_PROCESSES, run_node);
+    }
+
     for (n, name) in VOTER_PROCESSES.into_iter().enumerate() {
         let services = services.clone();
         sim.host(name, move || run_voter(services.clone(), n));
@@ -299,7 +308,7 @@ fn start_role<F: Future<Output = turmoil::Result> + 'static>(
     sim: &mut Sim<'static>,
     services: &SimulatedServices,
     stop_senders: &StopSenders,
-    names: [&'static str; 2],
+    names: impl IntoIterator<Item = &'static str>,
     run_process: fn(SimulatedServices, &'static str, watch::Receiver<bool>) -> F,
 ) {
     for name in names {
@@ -321,7 +330,7 @@ fn start_clients(
         );
     }
     for n in 0..plan.agents {
-        let agent = simulated_clients::run_agent(client_records.clone(), n, plan.agents_snooze);
+        let agent = simulated_clients::run_agent(plan.clone(), client_records.clone(), n);
         sim.client(format!("agent{n}"), agent);
     }
 }

@@ -18,7 +18,8 @@ use crate::email::status::{EmailKind, EmailProblem};
 use crate::event_pages::read_events_before;
 use crate::files::read_file;
 use frontdesk_core::conversation::{
-    ActionLinkTexts, ConversationSummary, Disclosure, EmailFacts, Event, EventBody, SUBJECT_ATTRIBUTE,
+    ActionLinkTexts, ConversationSummary, Disclosure, EmailFacts, Event, EventBody,
+    SUBJECT_ATTRIBUTE,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;

@@ -2,7 +2,10 @@
 //! a dead peer. The channel to this process's own address does not use the network, see
 //! `calls::process_channel`.
 
-use crate::calls::{RpcMethod, SharedStreams, begin_remote_attempt, call_once, finish_timer, OwnRoutes, OwnServices, ProcessChannel};
+use crate::calls::{
+    OwnRoutes, OwnServices, ProcessChannel, RpcMethod, SharedStreams, begin_remote_attempt,
+    call_once, finish_timer,
+};
 use crate::tls::TlsIdentity;
 use bytes::Bytes;
 use frontdesk_proto::ApiError;

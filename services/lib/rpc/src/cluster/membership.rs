@@ -71,7 +71,8 @@ pub(super) async fn maintain_membership(
         }
 
         let has_joined_partly = own_node.has_joined_partly(&view.borrow());
-        let is_known = WorkCause::Periodic.apply_to(voters.report_heartbeat(&own_node.node_id)).await;
+        let is_known =
+            WorkCause::Periodic.apply_to(voters.report_heartbeat(&own_node.node_id)).await;
         match is_known.map(|is_known| is_known && !has_joined_partly) {
             Ok(true) => drop(joined.send_replace(true)),
             Ok(false) => {
