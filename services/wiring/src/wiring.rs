@@ -109,7 +109,8 @@ impl Wiring {
         bus
     }
 
-    /// Serves a voter of the presence group beside the other roles, and stops it after them.
+    /// Serves a voter of the presence group beside the other roles. The caller shuts it down once
+    /// the listener has stopped, because the other voters call it until then.
     pub fn host_voter(&mut self, voter: Arc<PresenceService>) {
         self.serve(|services| voter.presence_group().register_voter_services(services));
         self.voter = Some(voter);
@@ -172,10 +173,9 @@ impl Wiring {
             tasks.stop().await;
         }
 
-        // The voter stops last, because the steps above may need it for a quorum.
+        // The steps above need a leader, so they must not meet a change of it.
         if let Some(voter) = &self.voter {
             voter.resign_leadership().await;
-            voter.shutdown().await;
         }
         drop(self.own_services);
     }

@@ -47,7 +47,7 @@ pub(super) async fn run_member(process: &mut RoleProcess) -> Result<(), ClusterR
     if let Some(journal) = &storage.journal {
         journal.close().await;
     }
-    new_voter_id.map_or(Ok(()), |id| Err(voter.prepare_restart_as(id)))
+    voter.shut_down(new_voter_id).await
 }
 
 /// Any number of desks may share a database.

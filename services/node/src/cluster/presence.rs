@@ -127,9 +127,9 @@ impl NodeVote {
     }
 }
 
-/// The part that a member has in the presence group. The wiring serves and stops the voter itself.
+/// The part that a member has in the presence group. Most members have none.
 pub(super) struct HostedVoter {
-    id: Option<VoterId>,
+    presence: Option<Arc<PresenceService>>,
     folder: PathBuf,
     address: Arc<str>,
     section: ClusterSettingsSection,
@@ -142,18 +142,18 @@ impl HostedVoter {
         member: &mut ClusterMember,
         vote: NodeVote,
     ) -> Result<Self, ClusterRoleError> {
-        let mut id = None;
+        let mut hosted = None;
         if let NodeVote::Voter(identity) = vote {
-            id = Some(identity.voter_id);
             let presence = start_voter(process, identity, member.cluster.cluster_clock()).await?;
             let group = presence.presence_group();
             member.add_pages(|pages| pages.with_raft_page(group));
             member.require_for_readiness(voter_readiness_check(group.clone()));
-            member.wiring.host_voter(presence);
+            member.wiring.host_voter(presence.clone());
+            hosted = Some(presence);
         }
 
         Ok(Self {
-            id,
+            presence: hosted,
             folder: voter_folder(process),
             address: member.address.clone(),
             section: process.settings.cluster.clone(),
@@ -163,16 +163,20 @@ impl HostedVoter {
 
     /// Waits until the group has removed this voter and added it again.
     pub(super) async fn wait_for_new_id(&self) -> VoterId {
-        let Some(id) = self.id else { return std::future::pending().await };
+        let Some(presence) = &self.presence else { return std::future::pending().await };
+        let id = presence.presence_group().id();
         voter_identity::wait_for_newer_id(&self.channels, &self.section, &self.address, id).await
     }
 
-    /// The roles of a node cannot start twice in one process, so it ends with the returned error.
-    pub(super) fn prepare_restart_as(&self, new_id: VoterId) -> ClusterRoleError {
-        match voter_identity::reset_voter_folder(&self.folder, new_id) {
-            Ok(()) => ClusterRoleError::NewVoterId(new_id),
-            Err(error) => error.into(),
+    /// With a new id, the process must start again, because its roles cannot start twice.
+    pub(super) async fn shut_down(&self, new_id: Option<VoterId>) -> Result<(), ClusterRoleError> {
+        if let Some(presence) = &self.presence {
+            presence.shutdown().await;
         }
+
+        let Some(new_id) = new_id else { return Ok(()) };
+        voter_identity::reset_voter_folder(&self.folder, new_id)?;
+        Err(ClusterRoleError::NewVoterId(new_id))
     }
 }
 
