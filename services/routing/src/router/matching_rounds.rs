@@ -3,7 +3,6 @@
 
 use super::{RETRY_PAUSE, Router};
 use crate::operations::{ConversationOperation, RoutingTaskResult};
-use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::ApiError;
@@ -47,7 +46,7 @@ impl Router {
     /// Each change that makes this true also requests a round.
     fn may_make_offers(&self, site: &SiteId) -> bool {
         self.owns_site(site)
-            && !self.unlisted_shards.contains(&ShardId::of_site(site))
+            && self.is_listed(site)
             && self.conversations.waiting.has_waiting_conversations(site)
             && self.agent_views.agents_of_site(site).any(|view| view.free_slots() > 0)
     }

@@ -90,11 +90,16 @@ impl Router {
         }
     }
 
-    /// A site in which nobody waits needs no round, so the changes of its agents cost no more.
+    /// A site in which nobody waits needs no round, so the changes of its agents cost no more. A
+    /// round that cannot make offers would also use up a turn of the pacer, and delay the next one.
     fn request_matching_round(&mut self, site: &SiteId) {
-        if self.conversations.waiting.has_waiting_conversations(site) {
+        if self.conversations.waiting.has_waiting_conversations(site) && self.is_listed(site) {
             self.matcher.mark_site_dirty(site);
         }
+    }
+
+    fn is_listed(&self, site: &SiteId) -> bool {
+        !self.unlisted_shards.contains(&ShardId::of_site(site))
     }
 
     fn request_all_matching_rounds(&mut self) {
@@ -118,7 +123,7 @@ impl Router {
     }
 
     fn apply_summary_and_notify_agents(&mut self, summary: &ConversationSummary) {
-        if !self.owns_site(&summary.site) {
+        if !self.owns_site(&summary.site) || !self.conversations.is_news(summary) {
             return;
         }
 
