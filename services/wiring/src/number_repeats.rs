@@ -9,7 +9,8 @@ pub(crate) fn number_repeat_job(bus: Arc<NumberedBus>, cluster: &ClusterClient) 
     let view = cluster.watch_cluster_view();
     Job::every("bus.number_repeats", NUMBER_REPEAT_INTERVAL, move || {
         let view = view.borrow().clone();
-        bus.repeat_latest_numbers(|gateway| view.find_node(gateway).is_some());
-        std::future::ready(())
+        let bus = bus.clone();
+        // Only the work within the future counts as periodic.
+        async move { bus.repeat_latest_numbers(|gateway| view.find_node(gateway).is_some()) }
     })
 }

@@ -3,8 +3,8 @@
 
 use crate::cluster::engine::SimulatedFault::*;
 use crate::cluster::engine::{
-    ClusterShape, FAULTS_END_MS, GATEWAY_PROCESSES, SESSIONS_PROCESSES, SimulatedFault,
-    SimulationPlan, VOTER_PROCESSES, all_possible_faults, assert_all_seeds_pass,
+    ClusterShape, FAULTS_END_MS, GATEWAY_PROCESSES, LAST_MESSAGE_MS, SESSIONS_PROCESSES,
+    SimulatedFault, SimulationPlan, VOTER_PROCESSES, all_possible_faults, assert_all_seeds_pass,
     assert_all_seeds_pass_with,
 };
 use std::ops::Range;
@@ -46,15 +46,17 @@ fn messages_lost_by_broker_are_recovered() {
     assert_all_seeds_pass_with(plan, |result| result.find_late_deliveries(DURING_FAULT, 6_000));
 }
 
-/// The chats are so slow that no later event of the same conversation reveals a loss in time.
+/// The broker loses the last messages of the run, so no later batch can reveal the gap.
+pub(crate) fn plan_with_lost_last_batches(seed: u64) -> SimulationPlan {
+    SimulationPlan::without_faults(seed).with_fault(BrokerSilent, LAST_MESSAGE_MS - 500, 2_000)
+}
+
 #[test]
-fn lost_last_message_of_a_quiet_chat_is_recovered() {
-    let plan = |seed| SimulationPlan {
-        visitors: 6,
-        message_interval_ms: 6_000,
-        ..plan_with_fault(seed, BrokerLossy)
-    };
-    assert_all_seeds_pass_with(plan, |result| result.find_late_deliveries(DURING_FAULT, 6_000));
+fn lost_last_batches_are_recovered() {
+    assert_all_seeds_pass_with(plan_with_lost_last_batches, |result| {
+        // The fault, the next repeat of the numbers, and half a second for the reads.
+        result.find_late_deliveries(LAST_MESSAGE_MS - 500..LAST_MESSAGE_MS + 1_500, 3_500)
+    });
 }
 
 /// The database is down. The server acknowledges nothing, and continues by itself when the database

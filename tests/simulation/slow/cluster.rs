@@ -6,7 +6,7 @@ use crate::cluster::engine::{
     SimulatedFault, SimulationPlan, VOTER_PROCESSES, assert_all_seeds_pass_with,
     assert_some_seed_finds_bug, run_and_read_summary,
 };
-use crate::cluster::faults::check_duration;
+use crate::cluster::faults::{check_duration, plan_with_lost_last_batches};
 
 #[test]
 fn missing_fencing_is_found() {
@@ -47,6 +47,12 @@ fn missing_reservation_expiry_is_found() {
         plan.with_bug(SimulatedBug::NoReservationExpiry)
     };
     assert_some_seed_finds_bug("P6", plan);
+}
+
+#[test]
+fn missing_number_repeats_are_found() {
+    let plan = |seed| plan_with_lost_last_batches(seed).with_bug(SimulatedBug::NoNumberRepeats);
+    assert_some_seed_finds_bug("P4", plan);
 }
 
 #[test]

@@ -5,11 +5,11 @@
 //! the gateway does not listen, or the gateway has asked for direct delivery because it receives
 //! nothing. A delivery may arrive twice. Gateways recognize duplicates by their sequence number.
 
+use crate::batch_counter::BatchCounter;
 use crate::{Bus, GatewayRouteStatus, PublishOutcome, Subscription, SubscriptionItem};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
-use frontdesk_telemetry::metric_catalog::{self, Counter};
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -28,8 +28,8 @@ pub struct FallbackBus {
     direct_receiver: Mutex<Option<mpsc::Receiver<Bytes>>>,
     /// Gateways that have asked for direct delivery, and when it ends.
     direct_delivery_until: Mutex<HashMap<NodeId, Instant>>,
-    direct_accepted: Counter,
-    direct_rejected: Counter,
+    direct_accepted: BatchCounter,
+    direct_rejected: BatchCounter,
 }
 
 impl FallbackBus {
@@ -39,7 +39,7 @@ impl FallbackBus {
         send_directly: SendDirectlyFn,
         direct_receiver: Option<mpsc::Receiver<Bytes>>,
     ) -> Self {
-        let outcome = |name| metric_catalog::BUS_PUBLISHES.with_labels(["direct", name]);
+        let outcome = |name| BatchCounter::new("direct", name);
         let direct_accepted = outcome("accepted");
         let direct_rejected = outcome("queue_full");
         let direct_receiver = Mutex::new(direct_receiver);
@@ -79,10 +79,10 @@ impl Bus for FallbackBus {
             return published;
         }
         if (self.send_directly)(gateway, payload) {
-            self.direct_accepted.increment(1);
+            self.direct_accepted.count_batch();
             return PublishOutcome::Accepted;
         }
-        self.direct_rejected.increment(1);
+        self.direct_rejected.count_batch();
         published
     }
 

@@ -6,6 +6,7 @@
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 
+mod batch_counter;
 pub mod conformance;
 mod fallback;
 mod local_bus;

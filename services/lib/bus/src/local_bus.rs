@@ -1,11 +1,11 @@
 //! The bus within one process.
 
+use crate::batch_counter::BatchCounter;
 use crate::subscription_queue::SubscriptionQueue;
 use crate::{Bus, GatewayRouteStatus, PublishOutcome, Subscription, SubscriptionItem};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
-use frontdesk_telemetry::metric_catalog::{self, Counter};
 use parking_lot::RwLock;
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
@@ -14,17 +14,16 @@ use tokio::sync::watch;
 #[derive(Debug)]
 pub struct LocalBus {
     subscription_queues: Arc<SubscriptionQueueMap>,
-    // The handles are looked up once, so that a publish costs one atomic operation.
-    accepted: Counter,
-    queue_full: Counter,
-    no_subscriber: Counter,
+    accepted: BatchCounter,
+    queue_full: BatchCounter,
+    no_subscriber: BatchCounter,
 }
 
 type SubscriptionQueueMap = RwLock<HashMap<NodeId, Arc<SubscriptionQueue>>>;
 
 impl LocalBus {
     pub fn new() -> Self {
-        let outcome = |name| metric_catalog::BUS_PUBLISHES.with_labels(["local", name]);
+        let outcome = |name| BatchCounter::new("local", name);
         Self {
             subscription_queues: Arc::default(),
             accepted: outcome("accepted"),
@@ -44,14 +43,14 @@ impl Bus for LocalBus {
     fn publish_to_gateway(&self, gateway: &NodeId, payload: Bytes) -> PublishOutcome {
         let queues = self.subscription_queues.read();
         let Some(queue) = queues.get(gateway) else {
-            self.no_subscriber.increment(1);
+            self.no_subscriber.count_batch();
             return PublishOutcome::NoSubscriber;
         };
         if queue.push_batch(payload) {
-            self.accepted.increment(1);
+            self.accepted.count_batch();
             PublishOutcome::Accepted
         } else {
-            self.queue_full.increment(1);
+            self.queue_full.count_batch();
             PublishOutcome::QueueFull
         }
     }

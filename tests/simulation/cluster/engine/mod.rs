@@ -23,7 +23,7 @@ pub(crate) use seed_runs::{
 };
 pub(crate) use simulated_crowd::{SPIKE_CAPACITY_PER_SECOND, SPIKE_MS};
 pub(crate) use simulation_plan::{
-    CLUSTER_READY_MS, ClusterShape, FAULTS_END_MS, GATEWAY_PROCESSES, QUEUEING_PROCESSES,
-    ROUTING_PROCESSES, SESSIONS_PROCESSES, SimulatedBug, SimulatedFault, SimulationPlan,
-    VOTER_PROCESSES, all_possible_faults,
+    CLUSTER_READY_MS, ClusterShape, FAULTS_END_MS, GATEWAY_PROCESSES, LAST_MESSAGE_MS,
+    QUEUEING_PROCESSES, ROUTING_PROCESSES, SESSIONS_PROCESSES, SimulatedBug, SimulatedFault,
+    SimulationPlan, VOTER_PROCESSES, all_possible_faults,
 };

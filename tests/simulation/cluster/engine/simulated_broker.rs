@@ -1,11 +1,13 @@
 //! A message broker shared by all simulated processes. Delivery is not guaranteed: it can lose,
 //! repeat and reorder messages or be unavailable.
 
+use super::simulation_plan::SimulatedBug;
 use crate::simulated_time_and_randomness::elapsed_ms;
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_bus::{Bus, PublishOutcome, Subscription, SubscriptionItem};
 use frontdesk_core::ids::NodeId;
+use frontdesk_telemetry::WorkCause;
 use parking_lot::Mutex;
 use rand::RngExt as _;
 use rand::rngs::SmallRng;
@@ -36,11 +38,12 @@ struct SimulatedBrokerState {
 
 #[derive(Clone)]
 pub(crate) struct SimulatedBroker {
+    bug: Option<SimulatedBug>,
     state: Arc<Mutex<SimulatedBrokerState>>,
 }
 
 impl SimulatedBroker {
-    pub(crate) fn new(rng: SmallRng) -> Self {
+    pub(crate) fn new(bug: Option<SimulatedBug>, rng: SmallRng) -> Self {
         let inboxes = BTreeMap::new();
         let batches_in_transit = BTreeMap::new();
         let state = SimulatedBrokerState {
@@ -51,7 +54,7 @@ impl SimulatedBroker {
             is_down: false,
             lost_per_thousand: 0,
         };
-        Self { state: Arc::new(Mutex::new(state)) }
+        Self { bug, state: Arc::new(Mutex::new(state)) }
     }
 
     /// Stops the broker, which loses all messages in transit, or starts it again.
@@ -96,6 +99,10 @@ impl SimulatedBroker {
 
 impl Bus for SimulatedBroker {
     fn publish_to_gateway(&self, gateway: &NodeId, payload: Bytes) -> PublishOutcome {
+        if self.bug == Some(SimulatedBug::NoNumberRepeats) && WorkCause::current().is_periodic() {
+            return PublishOutcome::Accepted;
+        }
+
         let mut state = self.state.lock();
         if state.is_down {
             return PublishOutcome::BusUnavailable;

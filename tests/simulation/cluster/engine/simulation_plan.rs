@@ -62,6 +62,8 @@ pub(crate) enum SimulatedBug {
     AckBeforeCommit,
     /// Reservations of an agent's slots never expire.
     NoReservationExpiry,
+    /// No sender repeats the number of its latest batch.
+    NoNumberRepeats,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -82,6 +84,8 @@ pub(crate) enum SimulatedFault {
     BrokerDown,
     /// The broker loses a third of the messages, and repeats and reorders the others.
     BrokerLossy,
+    /// The broker accepts every message, and loses it.
+    BrokerSilent,
     /// Half of the pushes to `queueing` and `routing` are lost, and some others come again later.
     PushesLossy,
     /// The database is down.

@@ -128,7 +128,7 @@ impl SimulatedCluster {
         let disk = |_| MemoryDisk::new().expect("cannot create the in-memory disk");
         let services = SimulatedServices {
             journal: SimulatedJournal::new(plan.bug, rng(1)),
-            broker: SimulatedBroker::new(rng(2)),
+            broker: SimulatedBroker::new(plan.bug, rng(2)),
             desk: build_desk(plan.agents, plan.capacity),
             voter_disks: VOTER_PROCESSES.iter().map(disk).collect(),
             presence_groups: Arc::new(Mutex::new(vec![None; VOTER_PROCESSES.len()])),
@@ -215,6 +215,9 @@ impl SimulatedCluster {
             SimulatedFault::BrokerDown => self.services.broker.set_is_down(is_active),
             SimulatedFault::BrokerLossy => {
                 self.services.broker.set_lost_per_thousand(if is_active { 333 } else { 0 })
+            }
+            SimulatedFault::BrokerSilent => {
+                self.services.broker.set_lost_per_thousand(if is_active { 1_000 } else { 0 })
             }
             SimulatedFault::PushesLossy => {
                 self.services.are_pushes_lossy.store(is_active, Ordering::Relaxed)

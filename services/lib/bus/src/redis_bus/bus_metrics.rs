@@ -1,15 +1,16 @@
 //! Metrics of the bus over Redis.
 
 use crate::PublishOutcome;
+use crate::batch_counter::BatchCounter;
 use frontdesk_telemetry::metric_catalog::{self, Counter, Gauge, Histogram};
 
 /// The handles are looked up once, so that a publish costs one atomic operation.
 #[derive(Debug)]
 pub(super) struct BusMetrics {
-    accepted: Counter,
-    queue_full: Counter,
-    no_subscriber: Counter,
-    unavailable: Counter,
+    accepted: BatchCounter,
+    queue_full: BatchCounter,
+    no_subscriber: BatchCounter,
+    unavailable: BatchCounter,
     /// Batches that were accepted and dropped later.
     pub(super) dropped_batches: Counter,
     /// Messages that could not be decoded.
@@ -27,7 +28,7 @@ pub(super) struct BusMetrics {
 
 impl BusMetrics {
     pub(super) fn new() -> Self {
-        let outcome = |name| metric_catalog::BUS_PUBLISHES.with_labels(["redis", name]);
+        let outcome = |name| BatchCounter::new("redis", name);
         let reconnects = |side| metric_catalog::BUS_RECONNECTS.with_labels([side]);
         Self {
             accepted: outcome("accepted"),
@@ -52,6 +53,6 @@ impl BusMetrics {
             PublishOutcome::NoSubscriber => &self.no_subscriber,
             PublishOutcome::BusUnavailable => &self.unavailable,
         };
-        counter.increment(1);
+        counter.count_batch();
     }
 }

@@ -4,7 +4,7 @@ use super::{GATEWAY_KEY, TestGateway, connect_bus, connect_bus_with_key, start_l
 use crate::conformance::parse_gateway_id;
 use crate::redis_bus::message_mac::ChannelMacKey;
 use crate::testing::RedisServer;
-use crate::{Bus, NumberedBus, PublishOutcome, SubscriptionItem};
+use crate::{Bus, GatewayRouteStatus, NumberedBus, PublishOutcome, SubscriptionItem};
 use bytes::Bytes;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use std::sync::Arc;
@@ -122,7 +122,12 @@ async fn slow_gateway_gets_lagged_and_stays_connected() {
         while bus.publish_to_gateway(&gateway.id, large.clone()) != PublishOutcome::Accepted {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
-        tokio::task::yield_now().await;
+        // Otherwise the publisher's queue would overflow before the gateway's.
+        let is_waiting =
+            |route: &GatewayRouteStatus| route.direction == "outgoing" && route.waiting_batches > 0;
+        while bus.list_route_statuses().iter().any(is_waiting) {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
     }
     gateway.receive_until_lagged().await;
     gateway.expect_delivery(&bus, "a").await;
