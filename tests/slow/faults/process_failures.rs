@@ -23,6 +23,10 @@ async fn nodes_survive_the_failure_of_every_part() {
     let scenario = read_shipped_scenario("cluster-faults.toml")
         .replace("sessions-", "node-")
         .replace("gateway-1", "node-3")
+        // The clients of the frozen node's gateway wait for it, because their connections stay open.
+        .replace("recovery.freeze-owner < 8s", "recovery.freeze-owner < 13s")
+        // Their backlog must not count as the normal rate before the next fault.
+        .replace("at_seconds = 25", "at_seconds = 22")
         // The leader's node also owns shards, so the limit is that for a killed owner.
         .replace("recovery.kill-leader < 5s", "recovery.kill-leader < 8s");
     let result = run_scenario(&cluster, &scenario, 120);

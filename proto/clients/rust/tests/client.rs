@@ -12,8 +12,8 @@ use frontdesk_schema::protobuf_time;
 use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{
-    ConversationState, Cursor, Done, Error, ErrorCode, Hello, MarkRead, Ping, SendMessage, Sent,
-    StartConversation, Typing,
+    AcceptOffer, ConversationState, Cursor, Done, Error, ErrorCode, Hello, MarkRead, Ping,
+    SendMessage, Sent, StartConversation, Typing,
 };
 
 async fn start_gateway_and_session(transport: Transport) -> (FakeGateway, ClientSession) {
@@ -127,6 +127,28 @@ async fn events_of_a_repeated_start_may_arrive_again_before_its_answer() {
         assert_eq!(next_event_with_violations(&mut client).await, (2, vec![]));
     };
     let (_peer, ()) = tokio::join!(serve, talk);
+}
+
+#[tokio::test]
+async fn accepted_chat_is_resumed_although_none_of_its_events_has_arrived() {
+    let (mut fake, mut client) = start_gateway_and_session(Transport::WebSocketProtobuf).await;
+    let accept = AcceptOffer { conversation_id: "c".into(), offer_id: "o".into() };
+    client.queue_request(Request::AcceptOffer(accept)).unwrap();
+    let serve = async {
+        let (mut peer, _) = fake.accept_with_welcome().await;
+        let (id, _) = peer.next_request().await.unwrap();
+        peer.send_answer(id, Frame::Done(Done {})).await;
+        peer.close_with_code(4000).await;
+
+        let (peer, hello) = fake.accept_with_welcome().await;
+        assert_eq!(hello.resume_cursors, [cursor_at(0)]);
+        peer.send_push(message_event_frame("c", 1, 0, "")).await;
+        peer
+    };
+
+    let (_peer, first_event) = tokio::join!(serve, next_event_with_violations(&mut client));
+
+    assert_eq!(first_event, (1, vec![]));
 }
 
 #[tokio::test]

@@ -125,6 +125,13 @@ impl ClientSession {
     fn finish_answered_request(&mut self, id: u32, frame: Frame) {
         let Some(pending) = self.pending_requests.finish_request(id) else { return };
         self.allow_repeated_events(&pending);
+        // The connection may end before the first event, and the next one must still resume it.
+        if let Some(conversation) = pending.opened_conversation()
+            && !self.unfollowed_conversations.contains(conversation)
+        {
+            self.event_trackers.entry(conversation.clone()).or_default();
+        }
+
         if let Frame::TokenRefreshed(refreshed) = &frame {
             self.settings.token.clone_from(&refreshed.token);
             self.schedule_token_refresh(refreshed.expires_at);

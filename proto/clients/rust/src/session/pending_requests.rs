@@ -43,7 +43,12 @@ impl PendingRequest {
 
     /// The conversation whose events the server sends again because this request was repeated.
     pub(super) fn replayed_conversation(&self) -> Option<&String> {
-        match self.frame.request.as_ref().filter(|_| self.was_repeated)? {
+        self.opened_conversation().filter(|_| self.was_repeated)
+    }
+
+    /// The conversation that the connection follows from its first event once this request succeeds.
+    pub(super) fn opened_conversation(&self) -> Option<&String> {
+        match self.frame.request.as_ref()? {
             Request::Start(start) => Some(&start.conversation_id),
             Request::AcceptOffer(accept) => Some(&accept.conversation_id),
             _ => None,
