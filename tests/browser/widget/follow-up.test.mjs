@@ -1,10 +1,10 @@
-// "Rate us tomorrow": the link in a rule's email opens the resolved chat with its question.
+// "Rate us tomorrow": the link in a rule's email lets a typed address rate the resolved chat.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectGoodPage, retryUntilPassing, saveScreenshot } from "../support/browser.mjs";
 import { frontdesk, setUpFixture } from "../support/fixture.mjs";
-import { click, endChat, openWidget, sendVisitorMessage, submitStartForm } from "../support/user-actions.mjs";
+import { click, endChat, openWidget, submitStartForm } from "../support/user-actions.mjs";
 
 const DESK = `
 queues: [{ name: general }]
@@ -56,12 +56,4 @@ test("a visitor who has left rates the chat through the link in an email", async
   });
   // The visitor has only typed the address, and may be another person.
   assert.equal(await visitor.page.getByRole("log").getByText(/★|4\/5|Noted, thanks/).count(), 0);
-});
-
-test("words through the link of a typed address start a private conversation", async () => {
-  await sendVisitorMessage(reader, "My IBAN is wrong");
-
-  await reader.page.getByRole("log").getByText("My IBAN is wrong").waitFor();
-  assert.equal(await reader.page.getByText("How was yesterday's chat?").count(), 0);
-  assert.equal(await visitor.page.getByText("My IBAN is wrong").count(), 0);
 });

@@ -4,8 +4,10 @@ use crate::server::features::conversation_calls::submit_form;
 use crate::server::features::customers::{connect_visitor, create_secret, customer_jwt};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
+use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    AgentStatus, ConversationState, ErrorCode, GetHistory, SetTags, StartConversation,
+    AgentStatus, ConversationState, ErrorCode, GetHistory, ReopenConversation, SetTags,
+    StartConversation,
 };
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
@@ -153,6 +155,14 @@ async fn agent_finds_and_reads_resolved_chats_of_others_but_no_live_ones() {
         let rejection = agent.request_reply(request).await.expect_err("the request was accepted");
         assert_eq!(rejection.code(), ErrorCode::NotFound);
     }
+
+    ada.request_or_panic(ReopenConversation { conversation_id: first.into() }).await;
+    let error_code = |frame: &Frame| match frame {
+        Frame::Error(error) => Some(error.code()),
+        _ => None,
+    };
+    let code = agent.wait_for_push("the end of the subscription", error_code).await;
+    assert_eq!(code, ErrorCode::NotFound);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -61,6 +61,7 @@ async fn typed_address_gets_the_replies_and_no_way_into_the_chat() {
 
     // Emails leave in order, so the rule's transcript would arrive before the later reply.
     visitor.resolve_conversation(&id).await;
+    staff.call_json("ReopenConversation", json!({ "conversationId": id })).await;
     staff.call_json("CreateMessage", json!({ "conversationId": id, "text": "Goodbye" })).await;
     let second = ReadEmail::parse(&mail_server.wait_for_emails("ada", 2).await[1]).text;
     assert!(second.contains("Goodbye") && !second.contains("parcel"), "{second}");
@@ -137,6 +138,7 @@ async fn every_way_out_of_the_desk_is_audited_without_personal_data() {
         "Alex download_transcript",
         "Alex email_transcript",
         "Alex set_email_copies",
+        "Sam read_conversation",
         "rule email_transcript",
         "visitor download_transcript",
         "visitor email_transcript",

@@ -140,7 +140,7 @@ async fn block_of_a_person_in_cc_spares_the_customer() {
     let supervisor = Supervisor::sign_in(&server).await;
     let copied = format!("Authentication-Results: mx; dmarc=pass\nCc: {EVE}\n");
     let id = poster.expect_outcome("started", &compose_email(ADA, "1@x", &copied, "Mine")).await;
-    let to_all = format!("Cc: {ADA}\nIn-Reply-To: <1@x>\n");
+    let to_all = format!("Authentication-Results: mx; dmarc=pass\nCc: {ADA}\nIn-Reply-To: <1@x>\n");
     poster.expect_outcome("continued", &compose_email(EVE, "2@x", &to_all, "Abuse")).await;
 
     supervisor.block_in(&id, json!({ "filterNewEmails": true })).await;
