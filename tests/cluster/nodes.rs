@@ -10,6 +10,7 @@ use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::process::{TestProcess, expect_success};
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// Enough that each owner of shards has one of them.
 const CHAT_COUNT: usize = 12;
@@ -106,6 +107,9 @@ async fn node_calls_its_own_roles_without_the_network() {
         metrics.lines().find_map(|line| line.strip_prefix(&series)).expect("no such series") != "0"
     };
     assert_eq!(["local", "redis", "direct"].map(has_published), [true, false, false]);
+    let offers = r#"frontdesk_role_calls_total{call="Routing.accept_offer",network="#;
+    let networks = metrics.lines().filter_map(|line| line.strip_prefix(offers)?.split(',').next());
+    assert_eq!(networks.collect::<BTreeSet<_>>(), BTreeSet::from([r#""no""#]));
     drop((visitor, agent));
     cluster.stop();
 }

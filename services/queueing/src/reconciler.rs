@@ -17,7 +17,7 @@ use frontdesk_rpc::api::paging::OpenConversationPager;
 use frontdesk_rpc::api::presence::PresenceChange;
 use frontdesk_rpc::api::reconcile_schedule::{ReconcileCause, ReconcileSchedule};
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch};
-use frontdesk_telemetry::metric_catalog;
+use frontdesk_telemetry::{WorkCause, metric_catalog};
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
@@ -231,10 +231,12 @@ impl QueueingReconciler {
     /// Compares the groups with the conversations. Returns whether all open conversations are
     /// known.
     async fn reconcile_site_groups(&mut self) -> bool {
-        if self.schedule.begin_comparison().needs_whole_list() {
+        let cause = self.schedule.begin_comparison();
+        if cause.needs_whole_list() {
             self.pager = OpenConversationPager::default();
         }
-        if let Err(e) = self.sync_queues_with_conversations().await {
+        if let Err(e) = cause.to_work_cause().apply_to(self.sync_queues_with_conversations()).await
+        {
             self.schedule.retry_comparison();
             metric_catalog::QUEUEING_RECONCILE_FAILURES.increment(1);
             frontdesk_telemetry::warn_after_start!(
@@ -258,7 +260,8 @@ impl QueueingReconciler {
 
     async fn load_timers_that_end_soon(&mut self) {
         self.next_timer_listing = Instant::now() + TIMER_LISTING_INTERVAL;
-        if let Err(e) = self.schedule_timers_of_snoozed_conversations().await {
+        let listing = self.schedule_timers_of_snoozed_conversations();
+        if let Err(e) = WorkCause::Periodic.apply_to(listing).await {
             self.next_timer_listing = Instant::now() + TIMER_LISTING_RETRY_PAUSE;
             metric_catalog::QUEUEING_RECONCILE_FAILURES.increment(1);
             frontdesk_telemetry::warn_after_start!(

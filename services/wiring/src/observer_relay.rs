@@ -45,7 +45,9 @@ impl ConversationObserver for ObserverRelay {
 
     async fn observe_gap(&self) -> Result<(), ApiError> {
         for observer in self.observers.get().into_iter().flatten() {
-            observer.observe_gap().await?;
+            call_meters!("ConversationObserver.observe_gap")
+                .measure_call(observer.observe_gap())
+                .await?;
         }
         Ok(())
     }

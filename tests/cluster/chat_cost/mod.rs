@@ -10,6 +10,8 @@
 //! Steps that follow each other quickly share statements and calls, which the steps of real people
 //! do not. The test therefore lets the cluster come to rest after each step. A busy machine may only
 //! seem to rest. The next step then shares some work, so the counts become smaller and not larger.
+//! The one exception is search, which indexes a running chat every 8 s. The budgets have room for
+//! that, because they were measured on an overloaded machine.
 //!
 //! The test prints the counts by kind. To see them, run
 //! `cargo test --test processes chat_cost -- --nocapture`. Lower a budget when a change saves work.
@@ -20,7 +22,7 @@ use super::has_rows;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    ListConversationsRequest, ListPush, RateConversation, WatchInbox, WatchedList,
+    ListConversationsRequest, ListPush, PushedRow, RateConversation, WatchInbox, WatchedList,
 };
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::{STEP_TIMEOUT, wait_until};
@@ -32,10 +34,10 @@ use tokio::time::{Instant, sleep};
 use work_counts::{WorkCounts, WorkUnit};
 
 const BUDGETS: [(WorkUnit, u64); 4] = [
-    (WorkUnit::Statements, 330),
-    (WorkUnit::Commits, 95),
-    (WorkUnit::Calls, 165),
-    (WorkUnit::Publishes, 45),
+    (WorkUnit::Statements, 400),
+    (WorkUnit::Commits, 75),
+    (WorkUnit::Calls, 132),
+    (WorkUnit::Publishes, 28),
 ];
 const MESSAGES: usize = 12;
 /// Longer than the pauses in which the courier and the pushed lists gather work.
@@ -114,7 +116,10 @@ impl QuietDesk {
         self.end_step(pace).await;
 
         self.agent.accept_offer(&offer).await;
-        self.wait_for_list_push("the chat's row", |push| !push.rows.is_empty()).await;
+        let is_own_row = |row: &PushedRow| {
+            row.conversation.as_ref().is_some_and(|chat| chat.conversation_id == id)
+        };
+        self.wait_for_list_push("the chat's row", |push| push.rows.iter().any(is_own_row)).await;
         self.end_step(pace).await;
 
         for number in 0..messages {

@@ -17,6 +17,7 @@ use frontdesk_rpc::{
     ChannelPool, ClusterClient, ClusterSettings, LocalRoles, VoterClient, write_file_durably,
 };
 use frontdesk_runtime::Supervisor;
+use frontdesk_telemetry::WorkCause;
 use futures::FutureExt as _;
 use futures::future::join_all;
 use std::path::Path;
@@ -99,7 +100,9 @@ pub(super) async fn wait_for_newer_id(
         for founder in &section.voters {
             sleep(GROUP_POLL_INTERVAL).await;
             if let Ok(channel) = channels.channel_to(&founder.address)
-                && let Ok(status) = VoterClient::new(channel).read_group_status().await
+                && let Ok(status) = WorkCause::Periodic
+                    .apply_to(VoterClient::new(channel).read_group_status())
+                    .await
                 && let Some(learner) = status.voters.iter().find(is_newer)
             {
                 return learner.id;

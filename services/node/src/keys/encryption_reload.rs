@@ -62,7 +62,8 @@ impl EncryptionKeyReloader {
 
             let is_due = reported_at.elapsed() >= KEY_REPORT_INTERVAL.to_duration();
             if (is_due || self.database.held_keys() != reported)
-                && let Ok(held) = self.report_keys(Some(&reported)).await
+                && let Ok(held) =
+                    WorkCause::Periodic.apply_to(self.report_keys(Some(&reported))).await
             {
                 reported = held;
                 reported_at = Instant::now();

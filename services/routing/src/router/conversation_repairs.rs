@@ -75,7 +75,8 @@ impl Router {
     }
 
     pub(super) fn start_comparison(&mut self) {
-        if self.reconciles.begin_comparison().needs_whole_list() {
+        let cause = self.reconciles.begin_comparison();
+        if cause.needs_whole_list() {
             self.pager = OpenConversationPager::default();
         }
         self.conversations.done_since_reconcile_start.clear();
@@ -84,10 +85,9 @@ impl Router {
         // A failed comparison must not advance the pass.
         let pager = self.pager.clone();
         let agents = self.agent_views.all_agents();
-        self.operations.spawn_read(
-            async move { reconcile::read_reconcile_data(&saga, pager, agents).await },
-            RoutingTaskResult::ReconcileDataRead,
-        );
+        let read = async move { reconcile::read_reconcile_data(&saga, pager, agents).await };
+        self.operations
+            .spawn_read(cause.to_work_cause().apply_to(read), RoutingTaskResult::ReconcileDataRead);
     }
 
     pub(super) fn handle_reconcile_data(&mut self, data: Result<ReconcileData, ApiError>) {

@@ -14,6 +14,7 @@
 
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::time::Timestamp;
+use frontdesk_telemetry::WorkCause;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -42,6 +43,11 @@ impl ReconcileCause {
     /// Whether the comparison must read all open conversations at once, and not in parts.
     pub fn needs_whole_list(self) -> bool {
         self >= Self::Gap
+    }
+
+    /// An audit and a doubt wait for a timer, so metrics count them as periodic.
+    pub fn to_work_cause(self) -> WorkCause {
+        WorkCause::periodic_if(!self.needs_whole_list())
     }
 }
 

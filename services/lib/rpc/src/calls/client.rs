@@ -1,7 +1,7 @@
 //! Sends a call to another process.
 
 use super::answer_parts::AnswerAssembler;
-use super::metering::{begin_remote_attempt, finish_timer};
+use super::metering::{begin_attempt, finish_timer};
 use super::trace::{CallTraceLabels, send_traced_call};
 use super::{CallEncoding, ProcessChannel, RpcMethod};
 use crate::wire::{Wire, decoding_error};
@@ -22,6 +22,7 @@ pub(crate) async fn call_once(
     deadline: Duration,
 ) -> Result<Bytes, ApiError> {
     let path = method.uri_path()?;
+    let timer = begin_attempt(method, channel.path());
     let name = CallTraceLabels { span_name: "role.call", role: method.service, call: method.name };
     let send = |request| async move {
         let mut client = Grpc::new(channel);
@@ -36,7 +37,6 @@ pub(crate) async fn call_once(
         receive_answer(parts.into_inner()).await.map(Response::new)
     };
 
-    let timer = begin_remote_attempt(method);
     let answer = send_traced_call(name, request, deadline, send).await;
     let answer = answer.map_err(|status| error_from_rpc_status(&status));
     finish_timer(timer, &answer);

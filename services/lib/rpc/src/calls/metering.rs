@@ -35,14 +35,15 @@ pub struct CallMeters {
     over_network: &'static OperationMeter,
 }
 
-struct MeasuredCall {
-    meters: CallMeters,
-    /// `None` once a caller has taken it along.
-    timer: RefCell<Option<OperationTimer>>,
+/// The way that the transport has chosen for a call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum CallPath {
+    InProcess,
+    Network,
 }
 
 tokio::task_local! {
-    static MEASURED_CALL: MeasuredCall;
+    static MEASURED_CALL: RefCell<Option<(CallMeters, OperationTimer)>>;
 }
 
 impl CallMeters {
@@ -57,9 +58,7 @@ impl CallMeters {
         self,
         call: impl Future<Output = Result<T, ApiError>>,
     ) -> impl Future<Output = Result<T, ApiError>> {
-        let finish = |answer: &Result<T, ApiError>| {
-            finish_timer(MEASURED_CALL.with(|call| call.timer.take()), answer);
-        };
+        let finish = |answer: &Result<T, ApiError>| finish_timer(take_timer(), answer);
         MEASURED_CALL.scope(self.start_call(), call.inspect(finish))
     }
 
@@ -68,14 +67,18 @@ impl CallMeters {
         self,
         send: impl FnOnce() -> T,
     ) -> (T, Option<OperationTimer>) {
-        MEASURED_CALL.sync_scope(self.start_call(), || {
-            let sent = send();
-            (sent, MEASURED_CALL.with(|call| call.timer.take()))
-        })
+        MEASURED_CALL.sync_scope(self.start_call(), || (send(), take_timer()))
     }
 
-    fn start_call(self) -> MeasuredCall {
-        MeasuredCall { meters: self, timer: RefCell::new(Some(self.in_process.start_timer())) }
+    fn start_call(self) -> RefCell<Option<(Self, OperationTimer)>> {
+        RefCell::new(Some((self, self.in_process.start_timer())))
+    }
+
+    fn meter_of_path(self, path: CallPath) -> &'static OperationMeter {
+        match path {
+            CallPath::InProcess => self.in_process,
+            CallPath::Network => self.over_network,
+        }
     }
 
     fn of_method(method: RpcMethod) -> Self {
@@ -85,20 +88,32 @@ impl CallMeters {
     }
 }
 
-/// Reports that the running call leaves the process. Returns false if nothing measures it.
-pub(crate) fn mark_call_as_remote() -> bool {
-    let marked = MEASURED_CALL.try_with(|call| {
-        if let Some(timer) = &mut *call.timer.borrow_mut() {
-            timer.move_to_meter(call.meters.over_network);
-        }
-    });
-    marked.is_ok()
+fn take_timer() -> Option<OperationTimer> {
+    MEASURED_CALL.with(RefCell::take).map(|(_, timer)| timer)
 }
 
-/// Like `mark_call_as_remote`, but returns a timer for a call that has none yet.
-pub(crate) fn begin_remote_attempt(method: RpcMethod) -> Option<OperationTimer> {
-    let is_measured = mark_call_as_remote();
-    (!is_measured).then(|| CallMeters::of_method(method).over_network.start_timer())
+/// Returns false if nothing measures the running call. A call counts as remote if any of its
+/// attempts has left the process.
+pub(crate) fn report_call_path(path: CallPath) -> bool {
+    let is_measured = MEASURED_CALL.try_with(|call| {
+        let Some((meters, timer)) = &mut *call.borrow_mut() else { return false };
+        if path == CallPath::Network {
+            timer.move_to_meter(meters.over_network);
+        }
+        true
+    });
+    is_measured.unwrap_or(false)
+}
+
+/// Like `report_call_path`, but returns a timer for a call that has none yet.
+pub(crate) fn begin_attempt(method: RpcMethod, path: CallPath) -> Option<OperationTimer> {
+    let is_measured = report_call_path(path);
+    (!is_measured).then(|| CallMeters::of_method(method).meter_of_path(path).start_timer())
+}
+
+/// A role of this process answers in its caller's task, but its own calls are not the caller's.
+pub(super) fn apart_from_caller<F: Future>(answering: F) -> impl Future<Output = F::Output> {
+    MEASURED_CALL.scope(RefCell::new(None), answering)
 }
 
 pub(crate) fn finish_timer<T>(timer: Option<OperationTimer>, answer: &Result<T, ApiError>) {
@@ -143,16 +158,20 @@ mod tests {
         let method = RpcMethod::json("frontdesk.internal.v1.ProbeService", "SendBeat");
         let send = || async {
             let answer = Err::<(), _>(ApiError::unavailable("nobody answers"));
-            finish_timer(begin_remote_attempt(method), &answer);
+            finish_timer(begin_attempt(method, CallPath::Network), &answer);
             answer
         };
 
         let local_role = async {
             CallMeters::register("Probe.inner").measure_call(send()).await.unwrap_err();
+            send().await.unwrap_err();
             Ok(())
         };
-        CallMeters::register("Probe.outer").measure_call(local_role).await.unwrap();
-        send().await.unwrap_err();
+        let call = async {
+            assert!(begin_attempt(method, CallPath::InProcess).is_none());
+            apart_from_caller(local_role).await
+        };
+        CallMeters::register("Probe.outer").measure_call(call).await.unwrap();
 
         let page = metrics.render_prometheus_text();
         let prefix = r#"frontdesk_role_calls_total{call="Probe."#;

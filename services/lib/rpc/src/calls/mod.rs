@@ -19,7 +19,7 @@ mod trace;
 pub(crate) use client::{call_once, receive_updates};
 pub use codec::{decode_json, encode_json};
 pub use metering::{CallMeters, outcome_of_answer, outcome_of_error};
-pub(crate) use metering::{begin_remote_attempt, finish_timer, mark_call_as_remote};
+pub(crate) use metering::{CallPath, begin_attempt, finish_timer, report_call_path};
 pub use method::{CallEncoding, RpcMethod};
 pub(crate) use process_channel::OwnRoutes;
 pub use process_channel::{OwnServices, ProcessChannel};

@@ -14,6 +14,7 @@
 //! A call waits while the process is still starting its roles, as it would wait for a listener.
 //! After the roles have stopped, it fails as unavailable.
 
+use super::metering::{CallPath, apart_from_caller};
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, TryFutureExt as _};
 use std::panic::AssertUnwindSafe;
@@ -58,6 +59,13 @@ impl ProcessChannel {
     pub(crate) fn within_process(own_routes: watch::Receiver<OwnRoutes>) -> Self {
         Self(ProcessWay::OwnProcess(own_routes))
     }
+
+    pub(crate) fn path(&self) -> CallPath {
+        match self.0 {
+            ProcessWay::Network(_) => CallPath::Network,
+            ProcessWay::OwnProcess(_) => CallPath::InProcess,
+        }
+    }
 }
 
 impl From<Channel> for ProcessChannel {
@@ -81,7 +89,9 @@ impl Service<Request<Body>> for ProcessChannel {
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         match &mut self.0 {
             ProcessWay::Network(channel) => channel.call(request).map_err(to_status).boxed(),
-            ProcessWay::OwnProcess(routes) => answer_own_request(routes.clone(), request).boxed(),
+            ProcessWay::OwnProcess(routes) => {
+                apart_from_caller(answer_own_request(routes.clone(), request)).boxed()
+            }
         }
     }
 }

@@ -3,7 +3,7 @@
 //! `calls::process_channel`.
 
 use crate::calls::{
-    OwnRoutes, OwnServices, ProcessChannel, RpcMethod, SharedStreams, begin_remote_attempt,
+    CallPath, OwnRoutes, OwnServices, ProcessChannel, RpcMethod, SharedStreams, begin_attempt,
     call_once, finish_timer,
 };
 use crate::tls::TlsIdentity;
@@ -107,7 +107,7 @@ impl ChannelPool {
             return Box::pin(call_once(self.channel_to(address)?, method, request, deadline)).await;
         };
 
-        let timer = begin_remote_attempt(method);
+        let timer = begin_attempt(method, CallPath::Network);
         let answer = self
             .with_channel(address, |channel, streams| streams.queue_call(channel, method, call))?;
         let closed = |_| ApiError::unavailable("the other process closed the connection");

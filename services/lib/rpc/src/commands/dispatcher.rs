@@ -6,6 +6,7 @@ use super::link::{self, LinkSenders};
 use super::shard_queue::{LinkId, OwnerRoute, ShardQueues};
 use crate::ClusterClient;
 use crate::api::cluster_view::ClusterView;
+use crate::calls::CallPath;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId};
 use frontdesk_core::presence::NodeRole;
@@ -26,6 +27,7 @@ const IDLE_WAIT: Duration = Duration::from_secs(60);
 /// An open link. Dropping this closes it.
 struct OpenLink {
     id: LinkId,
+    path: CallPath,
     handles: LinkSenders,
     opened_at: Instant,
     _stop: DropGuard,
@@ -33,7 +35,12 @@ struct OpenLink {
 
 impl OpenLink {
     fn route_under(&self, epoch: Epoch) -> OwnerRoute {
-        OwnerRoute { epoch, link_id: self.id, call_sender: self.handles.call_sender.clone() }
+        OwnerRoute {
+            epoch,
+            link_id: self.id,
+            path: self.path,
+            call_sender: self.handles.call_sender.clone(),
+        }
     }
 }
 
@@ -161,13 +168,14 @@ impl Dispatcher {
         }
 
         let channel = self.cluster.channel_pool().channel_to(&owner.address).ok()?;
+        let path = channel.path();
         let stop = CancellationToken::new();
         let id = self.next_link_id;
         self.next_link_id += 1;
         let (handles, task) =
             link::create_link(id, channel, self.shard_queues.clone(), stop.clone());
         tasks::spawn_in_set(&mut self.link_tasks, "gateway.owner_link", task);
-        let open = OpenLink { id, handles, opened_at: now, _stop: stop.drop_guard() };
+        let open = OpenLink { id, path, handles, opened_at: now, _stop: stop.drop_guard() };
         Some(self.links.entry(owner.id.clone()).insert_entry(open).get().route_under(epoch))
     }
 }

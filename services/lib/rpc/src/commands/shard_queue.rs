@@ -3,7 +3,7 @@
 
 use super::queued_call::QueuedCall;
 use crate::ApiError;
-use crate::calls::mark_call_as_remote;
+use crate::calls::{CallPath, report_call_path};
 use crate::metrics::{CommandRejection, count_rejected_command};
 use frontdesk_core::cluster::shard::{SHARD_COUNT, ShardId};
 use frontdesk_core::ids::Epoch;
@@ -37,6 +37,7 @@ pub(super) struct RoutedCall {
 pub(super) struct OwnerRoute {
     pub(super) epoch: Epoch,
     pub(super) link_id: LinkId,
+    pub(super) path: CallPath,
     pub(super) call_sender: mpsc::Sender<RoutedCall>,
 }
 
@@ -92,8 +93,10 @@ impl ShardQueues {
 
     /// Sends a call, or queues it behind those that wait.
     pub(super) fn send_or_queue_call(&self, shard: ShardId, pending: QueuedCall) {
-        mark_call_as_remote();
         let mut queue = self.lock_queue(shard);
+        // The owner of a shard without a route is unknown, and is usually another process.
+        report_call_path(queue.route.as_ref().map_or(CallPath::Network, |route| route.path));
+
         let pending = match &queue.route {
             Some(route) if queue.waiting_calls.is_empty() => {
                 match route.try_send_call(shard, pending) {
@@ -246,7 +249,15 @@ mod tests {
 
     fn route_with_receiver(id: LinkId, epoch: u64) -> (OwnerRoute, mpsc::Receiver<RoutedCall>) {
         let (link, call_receiver) = mpsc::channel(8);
-        (OwnerRoute { epoch: Epoch::new(epoch), link_id: id, call_sender: link }, call_receiver)
+        (
+            OwnerRoute {
+                epoch: Epoch::new(epoch),
+                link_id: id,
+                path: CallPath::Network,
+                call_sender: link,
+            },
+            call_receiver,
+        )
     }
 
     fn command_names(calls: &[QueuedCall]) -> Vec<Bytes> {
