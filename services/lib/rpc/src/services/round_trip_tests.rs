@@ -78,6 +78,9 @@ fn random_value(field: &FieldDescriptor, rng: &mut StdRng) -> Value {
         (Kind::String, _) if field.parent_message().name() == "Recipients" => {
             Value::String("ada@shop.example".into())
         }
+        (Kind::String, "to" | "cc") if field.parent_message().name() == "EmailFacts" => {
+            Value::String("ada@shop.example".into())
+        }
         (Kind::String, "trigger") => Value::String("message".into()),
         (Kind::String, "actions") => Value::String("notify".into()),
         // A UUID is also a valid id of a site or a queue.
