@@ -1,7 +1,8 @@
-//! Stores the cursors of subscribers, and lets jobs inspect and move them.
+//! Stores the positions of the couriers and the cursors that wait, and lets jobs inspect and move
+//! those cursors.
 
+pub(crate) mod positions;
 pub(crate) mod records;
-mod settling;
 pub(crate) mod store;
 #[cfg(test)]
 mod store_tests;
@@ -15,23 +16,19 @@ use parking_lot::Mutex;
 use records::{CursorCounts, SkipExtent, SubscriberCursor};
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
-use tokio::sync::watch;
+use tokio::sync::Notify;
 
-/// Its value counts, for each subscriber, how often an operator has skipped events.
-pub(crate) type ChangeSignal = watch::Sender<HashMap<String, u64>>;
-
-/// A change takes effect at once in the courier that owns the site, and otherwise with its next
-/// check.
+/// The courier that works on a changed cursor finds it in the table within a second.
 #[derive(Clone)]
 pub(crate) struct Cursors {
     store: CourierStore,
     clock: Arc<dyn Clock>,
-    change_signals: Arc<Mutex<HashMap<SiteId, Weak<ChangeSignal>>>>,
+    replay_signals: Arc<Mutex<HashMap<SiteId, Weak<Notify>>>>,
 }
 
 impl Cursors {
     pub(crate) fn new(store: CourierStore, clock: Arc<dyn Clock>) -> Self {
-        Self { store, clock, change_signals: Arc::default() }
+        Self { store, clock, replay_signals: Arc::default() }
     }
 
     pub(crate) async fn count(&self, site: &SiteId, name: &str) -> Result<CursorCounts, ApiError> {
@@ -67,10 +64,7 @@ impl Cursors {
         extent: SkipExtent,
     ) -> Result<u64, ApiError> {
         let now = self.clock.now();
-        let skipped = (!matches!(extent, SkipExtent::NoEvent)).then_some(name);
-        let resumed = self.store.resume_failed_cursors(site, name, conversation, extent, now).await;
-        self.signal_change(site, skipped);
-        Ok(resumed?)
+        Ok(self.store.resume_failed_cursors(site, name, conversation, extent, now).await?)
     }
 
     /// Lets all events from this time on come again. Earlier events that are pending stay pending.
@@ -80,18 +74,23 @@ impl Cursors {
         name: &str,
         from: Timestamp,
     ) -> Result<(), ApiError> {
-        self.store.start_replay(site, name, from).await?;
-        self.signal_change(site, None);
+        self.store.start_replay(site, Some(name), from).await?;
+        self.signal_replay(site);
         Ok(())
     }
 
-    /// Whether the subscriber has seen all events from before its start or its last replay.
+    /// Whether the subscriber exists, and has seen all events of its last replay.
     pub(crate) async fn has_caught_up(&self, site: &SiteId, name: &str) -> Result<bool, ApiError> {
         let all = self.store.list_subscriptions(site).await?;
-        Ok(all.iter().any(|stored| stored.name == name && stored.catch_up.is_none()))
+        let has_caught_up = all.iter().any(|one| one.name == name && one.replay.is_none());
+        if !has_caught_up {
+            // Another courier may have started the replay, and could not signal it.
+            self.signal_replay(site);
+        }
+        Ok(has_caught_up)
     }
 
-    /// Whether a cursor has failed or becomes due later, or more than `max_due` are due.
+    /// Whether a cursor has failed, or more than `max_due` are due.
     pub(crate) async fn has_backlog(
         &self,
         site: &SiteId,
@@ -101,20 +100,16 @@ impl Cursors {
         Ok(self.store.has_cursor_backlog(site, name, max_due, self.clock.now()).await?)
     }
 
-    /// Creates the signal that fires after each change of the site's cursors.
-    pub(crate) fn create_change_signal(&self, site: &SiteId) -> Arc<ChangeSignal> {
-        let signal = Arc::new(ChangeSignal::default());
-        self.change_signals.lock().insert(site.clone(), Arc::downgrade(&signal));
+    /// Creates the signal that fires when this process starts a replay for the site.
+    pub(crate) fn create_replay_signal(&self, site: &SiteId) -> Arc<Notify> {
+        let signal = Arc::new(Notify::new());
+        self.replay_signals.lock().insert(site.clone(), Arc::downgrade(&signal));
         signal
     }
 
-    fn signal_change(&self, site: &SiteId, skipped_subscriber: Option<&str>) {
-        if let Some(signal) = self.change_signals.lock().get(site).and_then(Weak::upgrade) {
-            signal.send_modify(|skips| {
-                if let Some(name) = skipped_subscriber {
-                    *skips.entry(name.to_owned()).or_default() += 1;
-                }
-            });
+    fn signal_replay(&self, site: &SiteId) {
+        if let Some(signal) = self.replay_signals.lock().get(site).and_then(Weak::upgrade) {
+            signal.notify_one();
         }
     }
 }

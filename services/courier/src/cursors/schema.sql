@@ -1,46 +1,45 @@
--- The subscribers of each site: search, mail, delayed rules and each webhook.
+-- The subscribers of each site: lists, search, email, each webhook and so on.
 CREATE TABLE subscriptions (
     site text NOT NULL REFERENCES sites (id) ON DELETE CASCADE,
     name text NOT NULL,
     starts_at bigint NOT NULL,
-    generation bigint NOT NULL DEFAULT 1,
-    replay_from bigint NOT NULL,
-    checked_at bigint NOT NULL,
-    catch_up text,
+    -- Counts the replays. The next two columns are set while one is unfinished.
+    replays bigint NOT NULL DEFAULT 0,
+    replay_from bigint,
+    replay_progress text,
     PRIMARY KEY (site, name)
 ) /*sqlite WITHOUT ROWID*/;
 
--- The cursors that are live, due or failed, or have changed since the last check.
-CREATE TABLE subscribers (
+-- The conversations in which a subscriber has unfinished work, a timer or a failure. In all others
+-- it has handled the events up to the position of their shard.
+CREATE TABLE cursors (
     site text NOT NULL,
     subscriber text NOT NULL,
     conversation uuid NOT NULL,
-    seq bigint NOT NULL DEFAULT 0,
+    shard bigint NOT NULL,
+    seq bigint NOT NULL,
     head bigint NOT NULL,
-    generation bigint NOT NULL DEFAULT 0,
-    revision bigint NOT NULL DEFAULT 0,
+    replay_from bigint,
+    revision bigint NOT NULL,
     due_at bigint,
     attempts bigint NOT NULL DEFAULT 0,
     failing_since bigint,
     last_error text,
-    is_live boolean NOT NULL DEFAULT false,
     PRIMARY KEY (site, subscriber, conversation),
     FOREIGN KEY (site, subscriber) REFERENCES subscriptions (site, name) ON DELETE CASCADE
 ) /*sqlite WITHOUT ROWID*/ /*postgres WITH (vacuum_truncate = false)*/;
 
-CREATE INDEX due_cursors ON subscribers (site, subscriber, due_at) WHERE due_at IS NOT NULL;
-CREATE INDEX failed_cursors ON subscribers (site, subscriber, failing_since)
+CREATE INDEX cursors_by_time ON cursors (due_at) WHERE due_at IS NOT NULL;
+CREATE INDEX due_cursors ON cursors (site, subscriber, due_at) WHERE due_at IS NOT NULL;
+CREATE INDEX failed_cursors ON cursors (site, subscriber, failing_since)
     WHERE failing_since IS NOT NULL;
-CREATE INDEX live_cursors ON subscribers (site, subscriber, conversation) WHERE is_live;
 
--- All other cursors. If both tables have a cursor, the higher revision counts.
-CREATE TABLE settled_cursors (
-    site text NOT NULL,
-    subscriber text NOT NULL,
-    conversation uuid NOT NULL,
-    seq bigint NOT NULL,
-    head bigint NOT NULL,
-    generation bigint NOT NULL,
-    revision bigint NOT NULL,
-    PRIMARY KEY (site, subscriber, conversation)
-) /*sqlite WITHOUT ROWID*/;
+-- How far the couriers have followed the journal's commit log. positions.rs explains the columns.
+CREATE TABLE stream_positions (
+    generation bigint PRIMARY KEY,
+    shards text NOT NULL,
+    is_closed boolean NOT NULL DEFAULT false,
+    saves bigint NOT NULL DEFAULT 0,
+    log_position text,
+    read_at bigint NOT NULL DEFAULT 0
+);

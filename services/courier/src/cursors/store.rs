@@ -2,21 +2,22 @@
 //! nothing, unless stated otherwise.
 //!
 //! On SQLite, statements name their index, because the planner prefers the primary key, under which
-//! one subscriber may have millions of rows. On PostgreSQL, statements that change many cursors lock
-//! them in the order of their keys, so they cannot deadlock.
+//! a failing subscriber may have millions of rows. On PostgreSQL, statements that change many cursors
+//! lock them in the order of their keys.
 
 use super::records::{
-    CatchUp, CursorCounts, CursorUpdate, RaisedHead, SiteSubscription, SkipExtent, SubscriberCursor,
+    CursorCounts, CursorKey, NOTHING_OWED, ScanProgress, SiteSubscription, SkipExtent,
+    SubscriberCursor, SubscriberDelays, UnfinishedReplay,
 };
 use crate::store::CourierStore;
-use frontdesk_core::ids::{ConversationId, Seq, SiteId};
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::desk::{
     FeatureTables, PersonalData, Row, Statement, StoreResult, as_json, as_list,
 };
 use frontdesk_desk_store::sql;
-use std::cmp::Reverse;
-use uuid::Uuid;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
     schema: Some(frontdesk_store::schema!("follow")),
@@ -24,23 +25,14 @@ pub(crate) const TABLES: FeatureTables = FeatureTables {
         // Each subscriber must get the event `Erased`.
         PersonalData::DelaysDeletion(|site, ids| {
             sql!(
-                "SELECT conversation FROM subscribers {OF_CONVERSATIONS} AND seq < head
-                AND coalesce(due_at, failing_since) IS NOT NULL",
+                "SELECT conversation FROM cursors {OF_CONVERSATIONS} AND seq < head",
                 site,
                 as_list(ids)
             )
         }),
         PersonalData::KeptUntilDeletion {
-            tables: &["subscribers"],
-            delete: |site, ids| {
-                sql!("DELETE FROM subscribers {OF_CONVERSATIONS}", site, as_list(ids))
-            },
-        },
-        PersonalData::KeptUntilDeletion {
-            tables: &["settled_cursors"],
-            delete: |site, ids| {
-                sql!("DELETE FROM settled_cursors {OF_CONVERSATIONS}", site, as_list(ids))
-            },
+            tables: &["cursors"],
+            delete: |site, ids| sql!("DELETE FROM cursors {OF_CONVERSATIONS}", site, as_list(ids)),
         },
         frontdesk_desk_store::searched_texts!(
             "webhook",
@@ -51,19 +43,25 @@ pub(crate) const TABLES: FeatureTables = FeatureTables {
 };
 
 /// Rows that one statement changes, so that other calls wait only for milliseconds.
-pub(super) const ROWS_PER_STEP: usize = 2_000;
+pub(crate) const ROWS_PER_STEP: usize = 2_000;
 
-pub(super) const CURSOR_COLUMNS: &str =
-    "conversation, seq, head, generation, revision, due_at, attempts,
-    failing_since, last_error, is_live";
-pub(super) const OF_SUBSCRIBER: &str = "site = $1 AND subscriber = $2";
+const CURSOR_COLUMNS: &str =
+    "conversation, seq, head, replay_from, revision, due_at, attempts, failing_since, last_error";
+const OF_SUBSCRIBER: &str = "site = $1 AND subscriber = $2";
 const OF_CONVERSATIONS: &str = "WHERE site = $1 AND conversation = ANY($2)
     AND subscriber = ANY(ARRAY(SELECT name FROM subscriptions WHERE site = $1))";
-pub(super) const DUE_CURSORS: &str = "subscribers /*sqlite INDEXED BY due_cursors*/";
-const FAILED_CURSORS: &str = "subscribers /*sqlite INDEXED BY failed_cursors*/";
-/// The generation of the subscription of the cursor `c`.
-const CURRENT_GENERATION: &str =
-    "(SELECT generation FROM subscriptions WHERE site = c.site AND name = c.subscriber)";
+const DUE_CURSORS: &str = "cursors /*sqlite INDEXED BY due_cursors*/";
+const FAILED_CURSORS: &str = "cursors /*sqlite INDEXED BY failed_cursors*/";
+/// The first three lists of a statement, as the table `k`.
+const KEY_LISTS: &str = "unnest($1::text[]) AS site, unnest($2::text[]) AS subscriber,
+    unnest($3::uuid[]) AS conversation";
+const OF_KEY: &str =
+    "c.site = k.site AND c.subscriber = k.subscriber AND c.conversation = k.conversation";
+/// Leaves out the cursors of a subscriber that has just been removed.
+const IS_SUBSCRIBED: &str =
+    "(SELECT true FROM subscriptions AS s WHERE s.site = k.site AND s.name = k.subscriber)";
+/// A courier whose settings are outdated must not remove a subscriber that has been added again.
+const HAS_SITE_VERSION: &str = "(SELECT version FROM sites WHERE id = $1) = $3";
 
 impl CourierStore {
     pub(crate) async fn list_subscriptions(
@@ -71,249 +69,192 @@ impl CourierStore {
         site: &SiteId,
     ) -> StoreResult<Vec<SiteSubscription>> {
         let select = sql!(
-            "SELECT name, starts_at, generation, replay_from, checked_at, catch_up
+            "SELECT name, starts_at, replays, replay_from, replay_progress
             FROM subscriptions WHERE site = $1 ORDER BY name",
             site,
         );
         self.fetch_all(select, read_subscription).await
     }
 
-    /// Adds a subscription that begins to catch up. An existing one stays as it is.
-    pub(crate) async fn add_subscription(
+    /// Each has a name and a start. An existing subscription stays as it is.
+    pub(crate) async fn add_subscriptions(
         &self,
         site: &SiteId,
-        name: &str,
-        starts_at: Timestamp,
-        now: Timestamp,
+        added: &[(&str, Timestamp)],
     ) -> StoreResult<()> {
         let insert = sql!(
-            "INSERT INTO subscriptions (site, name, starts_at, replay_from, checked_at, catch_up)
-            VALUES ($1, $2, $3, $3, $4, $5) ON CONFLICT DO NOTHING",
+            "INSERT INTO subscriptions (site, name, starts_at)
+            SELECT $1::text, unnest($2::text[]), unnest($3::bigint[]) /*sqlite WHERE true*/
+            ON CONFLICT DO NOTHING",
             site,
-            name,
-            starts_at,
-            now,
-            as_json(&CatchUp::default()),
+            as_list(added.iter().map(|(name, _)| name)),
+            as_list(added.iter().map(|(_, starts_at)| starts_at)),
         );
         self.execute(insert).await
     }
 
-    /// Also removes its cursors.
-    pub(crate) async fn remove_subscription(&self, site: &SiteId, name: &str) -> StoreResult<()> {
-        let delete_cursors = sql!(
-            "DELETE FROM subscribers WHERE {OF_SUBSCRIBER} AND conversation = ANY(ARRAY(
-                SELECT conversation FROM subscribers WHERE {OF_SUBSCRIBER}
-                ORDER BY conversation LIMIT {ROWS_PER_STEP} /*postgres FOR UPDATE*/))",
-            site,
-            name,
-        );
-        let delete_settled = sql!(
-            "DELETE FROM settled_cursors WHERE {OF_SUBSCRIBER} AND conversation = ANY(ARRAY(
-                SELECT conversation FROM settled_cursors WHERE {OF_SUBSCRIBER}
-                ORDER BY conversation LIMIT {ROWS_PER_STEP}))",
-            site,
-            name,
-        );
-
-        self.change_in_steps(delete_cursors).await?;
-        self.change_in_steps(delete_settled).await?;
-        self.execute(sql!("DELETE FROM subscriptions WHERE site = $1 AND name = $2", site, name))
-            .await
-    }
-
-    /// Starts a new generation and its catch-up. An unfinished earlier one stays included.
-    ///
-    /// # Errors
-    /// `Missing` if the subscription does not exist.
-    pub(crate) async fn start_replay(
+    /// Also removes its cursors. Does nothing unless the site's settings still have this version.
+    pub(crate) async fn remove_subscription(
         &self,
         site: &SiteId,
         name: &str,
+        site_version: u64,
+    ) -> StoreResult<()> {
+        let delete_cursors = sql!(
+            "DELETE FROM cursors WHERE {OF_SUBSCRIBER} AND {HAS_SITE_VERSION}
+            AND conversation = ANY(ARRAY(SELECT conversation FROM cursors WHERE {OF_SUBSCRIBER}
+                ORDER BY conversation LIMIT {ROWS_PER_STEP} /*postgres FOR UPDATE*/))",
+            site,
+            name,
+            site_version,
+        );
+        self.change_in_steps(delete_cursors).await?;
+
+        let delete = sql!(
+            "DELETE FROM subscriptions WHERE site = $1 AND name = $2 AND {HAS_SITE_VERSION}",
+            site,
+            name,
+            site_version,
+        );
+        self.execute(delete).await
+    }
+
+    /// Starts a replay for one subscriber, or for all. An unfinished earlier one stays included.
+    ///
+    /// # Errors
+    /// `Missing` if there is no such subscription.
+    pub(crate) async fn start_replay(
+        &self,
+        site: &SiteId,
+        name: Option<&str>,
         from: Timestamp,
     ) -> StoreResult<()> {
         let update = sql!(
-            "UPDATE subscriptions SET generation = generation + 1, catch_up = $4,
-                starts_at = least(starts_at, $3::bigint),
-                replay_from = CASE WHEN catch_up IS NULL THEN $3 ELSE least(replay_from, $3) END
-            WHERE site = $1 AND name = $2",
+            "UPDATE subscriptions SET replays = replays + 1, replay_progress = $4,
+                replay_from = least(coalesce(replay_from, $3::bigint), $3::bigint)
+            WHERE site = $1 AND ($2::text IS NULL OR name = $2)",
             site,
             name,
             from,
-            as_json(&CatchUp::default()),
+            as_json(&ScanProgress::default()),
         );
         self.execute(update.or_missing("subscriber")).await
     }
 
-    /// Stores `catch_up`, unless the subscription has another generation by now.
-    pub(crate) async fn save_catch_up(
+    /// `None` ends the replay. Does nothing if a later replay has begun.
+    pub(crate) async fn save_replay_progress(
         &self,
         site: &SiteId,
-        subscription: &SiteSubscription,
+        name: &str,
+        number: u32,
+        progress: Option<ScanProgress>,
     ) -> StoreResult<()> {
         let update = sql!(
-            "UPDATE subscriptions SET catch_up = $4 WHERE site = $1 AND name = $2 AND generation = $3",
+            "UPDATE subscriptions SET replay_progress = $4,
+                replay_from = CASE WHEN $4::text IS NOT NULL THEN replay_from END
+            WHERE site = $1 AND name = $2 AND replays = $3",
             site,
-            subscription.name,
-            subscription.generation,
-            subscription.catch_up.as_ref().map(as_json),
+            name,
+            number,
+            progress.as_ref().map(as_json),
         );
         self.execute(update).await
     }
 
-    pub(crate) async fn save_check_time(
+    /// Makes these cursors due, each with the time to which it must go back. Forgets their failures.
+    pub(crate) async fn rewind_cursors(
         &self,
-        site: &SiteId,
-        names: &[String],
-        checked_at: Timestamp,
+        mut rewinds: Vec<(CursorKey<'_>, Timestamp)>,
+        now: Timestamp,
     ) -> StoreResult<()> {
-        let update = sql!(
-            "UPDATE subscriptions SET checked_at = $3 WHERE site = $1 AND name = ANY($2)",
-            site,
-            as_list(names),
-            checked_at,
-        );
-        self.execute(update).await
-    }
-
-    /// Raises the heads of these subscribers' cursors, and creates missing cursors. A cursor becomes
-    /// due if it is of an earlier generation, or if its head rose and it has not failed.
-    pub(crate) async fn raise_cursor_heads(
-        &self,
-        site: &SiteId,
-        mut heads: Vec<RaisedHead<'_>>,
-    ) -> StoreResult<()> {
-        heads.sort_by_key(|one| (one.subscriber, one.conversation, Reverse(one.head)));
-        heads.dedup_by_key(|one| (one.subscriber, one.conversation));
-        for chunk in heads.chunks(ROWS_PER_STEP) {
-            // Most heads of a check are known. `ON CONFLICT` alone would lock each of their rows.
+        rewinds.sort();
+        rewinds.dedup_by_key(|(key, _)| *key);
+        for chunk in rewinds.chunks(ROWS_PER_STEP) {
+            // A new row has the time as its revision, so it differs from any row that was removed.
             let insert = sql!(
-                "INSERT INTO subscribers AS c (site, subscriber, conversation, head, due_at)
-                SELECT s.site, s.name, h.conversation, h.head, h.due_at
-                FROM subscriptions AS s, (SELECT unnest($2::text[]) AS name,
-                    unnest($3::uuid[]) AS conversation, unnest($4::bigint[]) AS head,
-                    unnest($5::bigint[]) AS due_at) AS h
-                WHERE s.site = $1 AND s.name = h.name
-                AND (SELECT head >= h.head AND generation >= s.generation FROM settled_cursors
-                    WHERE site = $1 AND subscriber = h.name AND conversation = h.conversation
-                ) IS NOT TRUE
-                /*postgres AND (SELECT head >= h.head AND generation >= s.generation FROM subscribers
-                    WHERE site = $1 AND subscriber = h.name AND conversation = h.conversation
-                ) IS NOT TRUE ORDER BY s.name, h.conversation*/
+                "INSERT INTO cursors AS c
+                    (site, subscriber, conversation, shard, replay_from, seq, head, revision, due_at)
+                SELECT k.*, $6::bigint, 0, $7::bigint, $7::bigint FROM (SELECT {KEY_LISTS},
+                    unnest($4::bigint[]) AS shard, unnest($5::bigint[]) AS replay_from) AS k
+                WHERE {IS_SUBSCRIBED}
                 ON CONFLICT (site, subscriber, conversation) DO UPDATE
-                SET head = greatest(c.head, excluded.head),
-                    due_at = CASE WHEN c.attempts > 0 AND c.generation >= {CURRENT_GENERATION}
-                        THEN c.due_at
-                        ELSE least(coalesce(c.due_at, excluded.due_at), excluded.due_at) END
-                WHERE c.head < excluded.head OR c.generation < {CURRENT_GENERATION}",
-                site,
-                as_list(chunk.iter().map(|one| one.subscriber)),
-                as_list(chunk.iter().map(|one| one.conversation)),
-                as_list(chunk.iter().map(|one| one.head)),
-                as_list(chunk.iter().map(|one| one.due_at)),
+                SET replay_from =
+                        least(coalesce(c.replay_from, excluded.replay_from), excluded.replay_from),
+                    revision = c.revision + 1, due_at = excluded.due_at,
+                    attempts = 0, failing_since = NULL, last_error = NULL",
+                as_list(chunk.iter().map(|(key, _)| key.site)),
+                as_list(chunk.iter().map(|(key, _)| key.subscriber)),
+                as_list(chunk.iter().map(|(key, _)| key.conversation)),
+                as_list(chunk.iter().map(|(key, _)| u32::from(key.shard.get()))),
+                as_list(chunk.iter().map(|(_, from)| from)),
+                NOTHING_OWED,
+                now,
             );
             self.execute(insert).await?;
         }
         Ok(())
     }
 
-    /// The first time after `now` at which a cursor is due.
-    pub(crate) async fn find_next_due_time(
+    /// The rows that exist, by conversation and subscriber.
+    pub(crate) async fn find_cursors(
         &self,
-        site: &SiteId,
-        name: &str,
-        now: Timestamp,
-    ) -> StoreResult<Option<Timestamp>> {
-        self.find_first_due_time(site, name, now + Millis::new(1)).await
+        keys: &[CursorKey<'_>],
+    ) -> StoreResult<BTreeMap<(ConversationId, String), SubscriberCursor>> {
+        let mut found = BTreeMap::new();
+        for chunk in keys.chunks(ROWS_PER_STEP) {
+            // With a join, PostgreSQL may read all cursors.
+            let select = sql!(
+                "/*postgres SELECT c.* FROM (SELECT {KEY_LISTS}) AS k, LATERAL (*/
+                SELECT subscriber, {CURSOR_COLUMNS} FROM cursors AS c
+                WHERE /*sqlite site = $1 AND subscriber = $2 AND conversation = $3*/
+                /*postgres {OF_KEY} LIMIT 1) AS c*/",
+                as_list(chunk.iter().map(|key| key.site)),
+                as_list(chunk.iter().map(|key| key.subscriber)),
+                as_list(chunk.iter().map(|key| key.conversation)),
+            );
+            let rows = self.fetch_all(select, |row| Ok((row.read()?, read_cursor(row)?))).await?;
+            found.extend(rows.into_iter().map(|(name, row)| ((row.conversation, name), row)));
+        }
+        Ok(found)
     }
 
-    pub(crate) async fn find_first_due_time(
+    /// The sites and names of the subscribers that have a cursor which became due in this period.
+    pub(crate) async fn list_due_subscribers(
         &self,
-        site: &SiteId,
-        name: &str,
-        earliest: Timestamp,
-    ) -> StoreResult<Option<Timestamp>> {
+        from: Timestamp,
+        now: Timestamp,
+    ) -> StoreResult<Vec<(SiteId, String)>> {
         let select = sql!(
-            "SELECT due_at FROM {DUE_CURSORS} WHERE {OF_SUBSCRIBER} AND due_at >= $3
-            ORDER BY due_at LIMIT 1",
-            site,
-            name,
-            earliest,
-        );
-        self.fetch_optional(select, Row::read).await
-    }
-
-    /// Stores the cursors whose revision has not changed; a missing one has 0. Never lowers a head.
-    /// A cursor becomes due at `now` if new events or a replay have arrived since it was read.
-    pub(crate) async fn save_cursors(
-        &self,
-        site: &SiteId,
-        name: &str,
-        mut updates: Vec<CursorUpdate>,
-        now: Timestamp,
-    ) -> StoreResult<()> {
-        updates.sort_by_key(|update| update.cursor.conversation);
-        let may_become_due =
-            |u: &CursorUpdate| (!u.keeps_due_time).then_some(u.cursor.conversation);
-        let cursors = || updates.iter().map(|update| &update.cursor);
-        // An UPDATE needs a join, for which PostgreSQL may read all cursors of the subscriber.
-        let update = sql!(
-            "INSERT INTO subscribers AS c (site, subscriber, {CURSOR_COLUMNS})
-            SELECT $1::text, $2::text, {CURSOR_COLUMNS}
-            FROM (SELECT unnest($4::uuid[]) AS conversation, unnest($5::bigint[]) AS seq,
-                unnest($6::bigint[]) AS head, unnest($7::bigint[]) AS generation,
-                unnest($8::bigint[]) AS revision, unnest($9::bigint[]) AS due_at,
-                unnest($10::bigint[]) AS attempts, unnest($11::bigint[]) AS failing_since,
-                unnest($12::text[]) AS last_error, unnest($13::boolean[]) AS is_live) AS u
-            WHERE revision - 1 = coalesce((SELECT nullif(revision, 0) FROM subscribers
-                WHERE {OF_SUBSCRIBER} AND conversation = u.conversation /*postgres FOR UPDATE*/),
-                (SELECT revision FROM settled_cursors
-                    WHERE {OF_SUBSCRIBER} AND conversation = u.conversation),
-                (SELECT 0 FROM subscriptions WHERE site = $1 AND name = $2))
-            ON CONFLICT (site, subscriber, conversation) DO UPDATE
-            SET seq = excluded.seq, head = greatest(c.head, excluded.head),
-                generation = excluded.generation, revision = excluded.revision,
-                due_at = CASE WHEN c.conversation = ANY($14)
-                        AND (c.head > excluded.head OR excluded.generation < {CURRENT_GENERATION})
-                    THEN least(coalesce(excluded.due_at, $3), $3) ELSE excluded.due_at END,
-                attempts = excluded.attempts, failing_since = excluded.failing_since,
-                last_error = excluded.last_error, is_live = excluded.is_live
-            WHERE c.revision IN (0, excluded.revision - 1)",
-            site,
-            name,
+            "SELECT DISTINCT site, subscriber FROM cursors /*sqlite INDEXED BY cursors_by_time*/
+            WHERE due_at >= $1 AND due_at <= $2",
+            from,
             now,
-            as_list(cursors().map(|cursor| cursor.conversation)),
-            as_list(cursors().map(|cursor| cursor.seq)),
-            as_list(cursors().map(|cursor| cursor.head)),
-            as_list(cursors().map(|cursor| cursor.generation)),
-            as_list(cursors().map(|cursor| cursor.revision + 1)),
-            as_list(cursors().map(|cursor| cursor.due_at)),
-            as_list(cursors().map(|cursor| cursor.attempts)),
-            as_list(cursors().map(|cursor| cursor.failing_since)),
-            as_list(cursors().map(|cursor| &cursor.last_error)),
-            as_list(cursors().map(|cursor| cursor.is_live)),
-            as_list(updates.iter().map(may_become_due)),
-        );
-        self.execute(update).await
-    }
-
-    /// The heads of live conversations, by their ids. Leaves out failed cursors.
-    pub(crate) async fn list_live_cursor_heads(
-        &self,
-        site: &SiteId,
-        name: &str,
-        after: Option<ConversationId>,
-        limit: u32,
-    ) -> StoreResult<Vec<(ConversationId, Seq)>> {
-        let select = sql!(
-            "SELECT conversation, head FROM subscribers /*sqlite INDEXED BY live_cursors*/
-            WHERE {OF_SUBSCRIBER} AND is_live AND conversation > $3 AND attempts = 0
-            ORDER BY conversation LIMIT $4",
-            site,
-            name,
-            after.map_or(Uuid::nil(), ConversationId::as_uuid),
-            limit,
         );
         self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await
+    }
+
+    /// The cursors of these shards, or of all, that are due by `until`. The oldest comes first.
+    pub(crate) async fn list_due_cursors(
+        &self,
+        site: &SiteId,
+        name: &str,
+        shards: Option<&BTreeSet<ShardId>>,
+        until: Timestamp,
+        limit: u32,
+    ) -> StoreResult<Vec<SubscriberCursor>> {
+        // On SQLite a list would run the statement once for each shard, so each gets one character.
+        let is_wanted = |shard| shards.is_none_or(|shards| shards.contains(&shard));
+        let marks = String::from_iter(ShardId::all().map(|s| if is_wanted(s) { 'x' } else { '-' }));
+        let select = sql!(
+            "SELECT {CURSOR_COLUMNS} FROM {DUE_CURSORS} WHERE {OF_SUBSCRIBER} AND due_at <= $3
+            AND substr($5::text, shard::integer + 1, 1) = 'x' ORDER BY due_at LIMIT $4",
+            site,
+            name,
+            until,
+            limit,
+            marks,
+        );
+        self.fetch_all(select, read_cursor).await
     }
 
     pub(crate) async fn count_cursors(
@@ -334,7 +275,28 @@ impl CourierStore {
         self.fetch_one(select.long_read(), read_counts).await
     }
 
-    /// Unlike a count, it costs no more when the backlog grows.
+    /// By the names of the site's subscribers.
+    pub(crate) async fn list_subscriber_delays(
+        &self,
+        site: &SiteId,
+    ) -> StoreResult<Vec<(String, SubscriberDelays)>> {
+        const OF_NAME: &str = "site = $1 AND subscriber = name";
+        let select = sql!(
+            "SELECT name,
+                (SELECT due_at FROM {DUE_CURSORS} WHERE {OF_NAME} AND due_at IS NOT NULL
+                    AND attempts = 0 ORDER BY due_at LIMIT 1),
+                (SELECT min(failing_since) FROM {FAILED_CURSORS} WHERE {OF_NAME}
+                    AND failing_since IS NOT NULL),
+                (SELECT count(*) FROM {FAILED_CURSORS} WHERE {OF_NAME}
+                    AND failing_since IS NOT NULL AND due_at IS NULL)
+            FROM subscriptions WHERE site = $1",
+            site,
+        );
+        self.fetch_all(select.long_read(), |row| Ok((row.read()?, read_delays(row)?))).await
+    }
+
+    /// Whether a cursor has failed, or more than `max_due` are due. Unlike a count, it costs no more
+    /// when the backlog grows.
     pub(super) async fn has_cursor_backlog(
         &self,
         site: &SiteId,
@@ -345,8 +307,6 @@ impl CourierStore {
         let select = sql!(
             "SELECT coalesce((SELECT failing_since FROM {FAILED_CURSORS} WHERE {OF_SUBSCRIBER}
                     AND failing_since IS NOT NULL ORDER BY failing_since LIMIT 1),
-                (SELECT due_at FROM {DUE_CURSORS} WHERE {OF_SUBSCRIBER} AND due_at > $3
-                    ORDER BY due_at LIMIT 1),
                 (SELECT due_at FROM {DUE_CURSORS} WHERE {OF_SUBSCRIBER} AND due_at <= $3
                     ORDER BY due_at LIMIT 1 OFFSET $4)) IS NOT NULL",
             site,
@@ -391,7 +351,7 @@ impl CourierStore {
         };
         // Cursors that fail again between two steps are not resumed twice.
         let update = sql!(
-            "UPDATE subscribers SET seq = greatest(seq, least(head, seq + $4)), due_at = $5,
+            "UPDATE cursors SET seq = greatest(seq, least(head, seq + $4)), due_at = $5,
                 attempts = 0, failing_since = NULL, last_error = NULL, revision = revision + 1
             WHERE {OF_SUBSCRIBER} AND conversation = ANY(ARRAY(
                 SELECT conversation FROM {FAILED_CURSORS} WHERE {OF_SUBSCRIBER}
@@ -407,7 +367,7 @@ impl CourierStore {
         self.change_in_steps(update).await
     }
 
-    /// Ends the pause of failed cursors. Their revision stays, so a running call is not repeated.
+    /// Ends the pause of failed cursors.
     pub(crate) async fn make_retries_due(
         &self,
         site: &SiteId,
@@ -415,7 +375,8 @@ impl CourierStore {
         now: Timestamp,
     ) -> StoreResult<()> {
         let update = sql!(
-            "UPDATE subscribers SET due_at = $3 WHERE {OF_SUBSCRIBER} AND conversation = ANY(ARRAY(
+            "UPDATE cursors SET due_at = $3, revision = revision + 1
+            WHERE {OF_SUBSCRIBER} AND conversation = ANY(ARRAY(
                 SELECT conversation FROM {FAILED_CURSORS} WHERE {OF_SUBSCRIBER}
                     AND failing_since IS NOT NULL AND due_at > $3
                 LIMIT {ROWS_PER_STEP} /*postgres FOR NO KEY UPDATE SKIP LOCKED*/))",
@@ -439,31 +400,88 @@ impl CourierStore {
     }
 }
 
-fn read_subscription(row: &mut Row) -> StoreResult<SiteSubscription> {
-    // A position that cannot be read begins the catch-up again, which is harmless.
-    let parse_catch_up = |json: String| serde_json::from_str(&json).unwrap_or_default();
-    Ok(SiteSubscription {
-        name: row.read()?,
-        starts_at: row.read()?,
-        generation: row.read()?,
-        replay_from: row.read()?,
-        checked_at: row.read()?,
-        catch_up: row.read::<Option<String>>()?.map(parse_catch_up),
-    })
+/// Stores the cursors that wait, and removes the others. A row with another revision stays as it is.
+/// It is due then, so the courier soon reads it.
+pub(super) fn build_cursor_changes(
+    mut cursors: Vec<(CursorKey<'_>, &SubscriberCursor)>,
+) -> Vec<Statement> {
+    cursors.sort_by_key(|(key, _)| *key);
+    let (waiting, finished): (Vec<_>, Vec<_>) =
+        cursors.into_iter().partition(|(_, cursor)| cursor.is_waiting());
+
+    let upsert = (!waiting.is_empty()).then(|| build_upsert(&waiting));
+    let delete = (!finished.is_empty()).then(|| {
+        sql!(
+            "DELETE FROM cursors WHERE /*postgres ctid = ANY(ARRAY(SELECT (SELECT ctid FROM cursors AS c
+                WHERE {OF_KEY} AND c.revision = k.revision FOR UPDATE)
+                FROM (SELECT {KEY_LISTS}, unnest($4::bigint[]) AS revision) AS k))*/
+            /*sqlite site = $1 AND subscriber = $2 AND conversation = $3 AND revision = $4*/",
+            as_list(finished.iter().map(|(key, _)| key.site)),
+            as_list(finished.iter().map(|(key, _)| key.subscriber)),
+            as_list(finished.iter().map(|(key, _)| key.conversation)),
+            as_list(finished.iter().map(|(_, cursor)| cursor.revision)),
+        )
+    });
+    upsert.into_iter().chain(delete).collect()
 }
 
-pub(super) fn read_cursor(row: &mut Row) -> StoreResult<SubscriberCursor> {
+fn build_upsert(waiting: &[(CursorKey<'_>, &SubscriberCursor)]) -> Statement {
+    const IS_CURRENT: &str = "c.revision = excluded.revision";
+    let cursors = || waiting.iter().map(|(_, cursor)| *cursor);
+    // A replay may have created the row meanwhile. It keeps its order, but must learn of the events
+    // that the subscriber is owed, because the position now passes them.
+    sql!(
+        "INSERT INTO cursors AS c (site, subscriber, conversation, shard, seq, head, replay_from,
+            revision, due_at, attempts, failing_since, last_error)
+        SELECT * FROM (SELECT {KEY_LISTS}, unnest($4::bigint[]), unnest($5::bigint[]),
+            unnest($6::bigint[]), unnest($7::bigint[]), unnest($8::bigint[]), unnest($9::bigint[]),
+            unnest($10::bigint[]), unnest($11::bigint[]), unnest($12::text[])) AS k
+        WHERE {IS_SUBSCRIBED}
+        ON CONFLICT (site, subscriber, conversation) DO UPDATE
+        SET seq = excluded.seq, head = excluded.head, attempts = excluded.attempts,
+            failing_since = excluded.failing_since, last_error = excluded.last_error,
+            replay_from = CASE WHEN {IS_CURRENT} THEN excluded.replay_from ELSE c.replay_from END,
+            due_at = CASE WHEN {IS_CURRENT} THEN excluded.due_at ELSE c.due_at END
+        WHERE {IS_CURRENT} OR c.seq = $13",
+        as_list(waiting.iter().map(|(key, _)| key.site)),
+        as_list(waiting.iter().map(|(key, _)| key.subscriber)),
+        as_list(waiting.iter().map(|(key, _)| key.conversation)),
+        as_list(waiting.iter().map(|(key, _)| u32::from(key.shard.get()))),
+        as_list(cursors().map(|cursor| cursor.seq)),
+        as_list(cursors().map(|cursor| cursor.head)),
+        as_list(cursors().map(|cursor| cursor.replay_from)),
+        as_list(cursors().map(|cursor| cursor.revision)),
+        as_list(cursors().map(|cursor| cursor.due_at)),
+        as_list(cursors().map(|cursor| cursor.attempts)),
+        as_list(cursors().map(|cursor| cursor.failing_since)),
+        as_list(cursors().map(|cursor| &cursor.last_error)),
+        NOTHING_OWED,
+    )
+}
+
+fn read_subscription(row: &mut Row) -> StoreResult<SiteSubscription> {
+    let name = row.read()?;
+    let starts_at = row.read()?;
+    let number = row.read()?;
+    let from: Option<Timestamp> = row.read()?;
+    // A progress that cannot be read begins the replay again, which is harmless.
+    let progress = row.read::<Option<String>>()?.and_then(|json| serde_json::from_str(&json).ok());
+    let progress = progress.unwrap_or_default();
+    let replay = from.map(|from| UnfinishedReplay { number, from, progress });
+    Ok(SiteSubscription { name, starts_at, replay })
+}
+
+fn read_cursor(row: &mut Row) -> StoreResult<SubscriberCursor> {
     Ok(SubscriberCursor {
         conversation: row.read()?,
         seq: row.read()?,
         head: row.read()?,
-        generation: row.read()?,
+        replay_from: row.read()?,
         revision: row.read()?,
         due_at: row.read()?,
         attempts: row.read()?,
         failing_since: row.read()?,
         last_error: row.read()?,
-        is_live: row.read()?,
     })
 }
 
@@ -473,5 +491,13 @@ fn read_counts(row: &mut Row) -> StoreResult<CursorCounts> {
         failing: row.read()?,
         stuck: row.read()?,
         oldest_failure: row.read()?,
+    })
+}
+
+fn read_delays(row: &mut Row) -> StoreResult<SubscriberDelays> {
+    Ok(SubscriberDelays {
+        first_due_at: row.read()?,
+        oldest_failure: row.read()?,
+        stuck: row.read()?,
     })
 }

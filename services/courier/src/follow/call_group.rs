@@ -6,6 +6,7 @@ use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::{Semaphore, oneshot};
+use tokio::time::{Instant, sleep_until};
 
 /// The first call of a group waits this long for the others.
 const GROUP_DELAY: Duration = Duration::from_millis(10);
@@ -17,11 +18,20 @@ pub(crate) struct CallGroup<T, A = ()> {
     waiting: Mutex<BTreeMap<ConversationId, (T, AnswerSender<A>)>>,
     /// The holder of its one permit works for all calls that wait.
     turn: Semaphore,
+    /// The shortest time from one group to the next.
+    interval: Duration,
+    next_group_at: Mutex<Instant>,
 }
 
 impl<T, A: Clone> CallGroup<T, A> {
     pub(crate) fn new() -> Self {
-        Self { waiting: Mutex::default(), turn: Semaphore::new(1) }
+        Self::with_interval(Duration::ZERO)
+    }
+
+    /// For work that nobody waits for. A busy site then has few and large groups.
+    pub(crate) fn with_interval(interval: Duration) -> Self {
+        let next_group_at = Mutex::new(Instant::now());
+        Self { waiting: Mutex::default(), turn: Semaphore::new(1), interval, next_group_at }
     }
 
     /// Only one call of a group runs its `run_all`, with the items in the order of their ids.
@@ -42,7 +52,10 @@ impl<T, A: Clone> CallGroup<T, A> {
         };
 
         if answered.is_empty() {
-            tokio::time::sleep(GROUP_DELAY).await;
+            let starts_at = (Instant::now() + GROUP_DELAY).max(*self.next_group_at.lock());
+            sleep_until(starts_at).await;
+            *self.next_group_at.lock() = starts_at + self.interval;
+
             let mut group = std::mem::take(&mut *self.waiting.lock());
             // The conversation of a cancelled call may be erased by now.
             group.retain(|_, (_, answer)| !answer.is_closed());

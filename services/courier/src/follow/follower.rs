@@ -1,54 +1,45 @@
-//! Starts and stops the tasks of the sites that this process owns, and passes notices to them.
+//! Starts and stops the tasks of the shards that this process owns, and passes pushes to the stream.
 
-use super::CourierJob;
-use super::followed_site::FollowedSite;
+use super::call::SubscriberCaller;
 use super::metrics::publish_backlog_gauges;
+use super::pages::PageReader;
 use super::pauses::FailureStreak;
-use super::subscriptions::{STOP_GRACE, follow_site, stop_all};
+use super::site_catalog::SiteCatalog;
+use super::site_task::run_site;
+use super::stream_link::StreamLink;
+use super::stream_reader::{StreamDeps, follow_stream};
+use super::subscriber::CourierJob;
 use crate::CourierContext;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, SiteId};
-use frontdesk_desk_core::site::SiteConfig;
-use frontdesk_desk_store::desk::{DeskStoreError, Versioned};
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::api::courier::{COURIER_SINGLETON_SHARD, Courier, HeadNotice};
+use frontdesk_rpc::api::courier::{COURIER_SINGLETON_SHARD, Courier, PushedCommit};
 use frontdesk_rpc::{AcquireError, ApiError, ShardHost, ShardOwnership};
-use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites, MAX_SPREAD_WAIT};
+use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch};
 use frontdesk_runtime::{Supervisor, with_clone};
+use futures::future::join_all;
 use parking_lot::Mutex;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{Notify, Semaphore, watch};
 use tokio::time::{sleep, timeout};
 
 const GAUGE_INTERVAL: Duration = Duration::from_secs(1);
-/// Pages of events that all sites read at once.
-const MAX_CONCURRENT_READS: usize = 256;
+/// Time that a task gets to stop by itself. A shard must be released within some seconds.
+const STOP_GRACE: Duration = Duration::from_secs(4);
 
 pub(crate) struct Follower {
-    context: CourierContext,
-    jobs: Arc<[Arc<dyn CourierJob>]>,
-    /// Changed only while `running` is locked, so that no task starts for a released shard.
-    owned_shards: ShardOwnership,
-    site_watch: Supervisor,
+    /// Its `owned_shards` change only while `running` is locked, so that no task starts for a released
+    /// shard.
+    deps: StreamDeps,
+    endless_tasks: Supervisor,
     running: Mutex<RunningTasks>,
-    new_shards: Notify,
-    read_permits: Arc<Semaphore>,
 }
 
 #[derive(Default)]
 struct RunningTasks {
     singletons: Vec<Supervisor>,
-    sites: HashMap<SiteId, RunningSite>,
-}
-
-struct RunningSite {
-    site: Arc<FollowedSite>,
-    version: u64,
-    config: watch::Sender<Arc<SiteConfig>>,
-    task: Supervisor,
-    applied_config: watch::Receiver<Option<Arc<SiteConfig>>>,
+    sites: BTreeMap<SiteId, Supervisor>,
 }
 
 impl Follower {
@@ -57,32 +48,37 @@ impl Follower {
         jobs: Vec<Arc<dyn CourierJob>>,
         owned_shards: ShardOwnership,
     ) -> Arc<Self> {
-        let follower = Arc::new(Self {
+        let pages = PageReader::new(context.sessions.clone());
+        let deps = StreamDeps {
             context: context.clone(),
-            jobs: jobs.into(),
+            sites: Arc::new(SiteCatalog::new(context.store.clone(), jobs)),
+            link: Arc::new(StreamLink::new(context.clock.now())),
+            caller: Arc::new(SubscriberCaller { context: context.clone(), pages }),
             owned_shards,
-            site_watch: Supervisor::new(),
-            running: Mutex::default(),
-            new_shards: Notify::new(),
-            read_permits: Arc::new(Semaphore::new(MAX_CONCURRENT_READS)),
-        });
+        };
+        let endless_tasks = Supervisor::new();
+        endless_tasks.spawn_restarting("courier.stream", with_clone(&deps, follow_stream));
 
+        let follower = Arc::new(Self { deps, endless_tasks, running: Mutex::default() });
         let following =
             with_clone(&follower, |follower| async move { follower.follow_sites().await });
-        follower.site_watch.spawn_restarting("courier.sites", following);
+        follower.endless_tasks.spawn_restarting("courier.sites", following);
         follower.add_shards(&[]);
         follower
     }
 
     pub(crate) async fn stop_following(&self) {
-        self.site_watch.stop().await;
         self.release_shards(&ShardId::all().collect::<Vec<_>>()).await;
+        self.endless_tasks.stop().await;
     }
 
     fn add_shards(&self, shards: &[(ShardId, Epoch)]) {
         let mut running = self.running.lock();
-        self.owned_shards.add_owned_shards(shards.iter().map(|(shard, _)| *shard));
-        if running.singletons.is_empty() && self.owned_shards.owns_shard(COURIER_SINGLETON_SHARD) {
+        let owned_shards = &self.deps.owned_shards;
+        owned_shards.add_owned_shards(shards.iter().map(|(shard, _)| *shard));
+        self.deps.link.ownership_change.notify_one();
+
+        if running.singletons.is_empty() && owned_shards.owns_shard(COURIER_SINGLETON_SHARD) {
             let start_singleton = |job: Arc<dyn CourierJob>| {
                 let task = Supervisor::with_grace(STOP_GRACE);
                 let run = with_clone(&(job, task.stop_token()), |(job, stop)| async move {
@@ -91,13 +87,13 @@ impl Follower {
                 task.spawn_isolated("courier.singleton", run);
                 task
             };
-            running.singletons = self.jobs.iter().cloned().map(start_singleton).collect();
+            running.singletons = self.deps.sites.jobs.iter().cloned().map(start_singleton).collect();
         }
-        self.new_shards.notify_one();
+        self.update_site_tasks(&mut running);
     }
 
     fn owns_site(&self, site: &SiteId) -> bool {
-        self.owned_shards.owns_shard(ShardId::of_site(site))
+        self.deps.owned_shards.owns_shard(ShardId::of_site(site))
     }
 
     /// Never returns.
@@ -106,111 +102,53 @@ impl Follower {
     }
 
     async fn publish_gauges(&self) {
+        let StreamDeps { context, sites, link, .. } = &self.deps;
         loop {
-            let sites: Vec<_> =
-                self.running.lock().sites.values().map(|s| s.site.clone()).collect();
-            publish_backlog_gauges(&sites, self.context.clock.now());
-            drop(sites);
+            let owned = sites.list_sites().into_iter().filter(|site| self.owns_site(&site.config.id));
+            let subscriptions = Vec::from_iter(owned.flat_map(|site| site.subscriptions.clone()));
+            publish_backlog_gauges(&subscriptions, &link.status.borrow(), context.clock.now());
+            drop(subscriptions);
             sleep(GAUGE_INTERVAL).await;
         }
     }
 
     async fn follow_changed_sites(&self) {
-        let feed = self.context.desk.change_feed();
+        let feed = self.deps.context.desk.change_feed();
         let mut watch = ChangeWatch::new(feed, &[ChangeTopic::Settings]).with_first_load();
         let mut failures = FailureStreak::default();
         loop {
-            let changed = tokio::select! {
-                biased;
-                changed = watch.changed_sites() => changed,
-                () = self.new_shards.notified() => ChangedSites::All,
-            };
-
-            while let Err(error) = self.refresh_sites().await {
-                let pause = failures.record_failure("sites", &error);
-                // The pause may end early.
-                let _ = timeout(pause, self.new_shards.notified()).await;
+            watch.changed_sites().await;
+            while let Err(error) = self.deps.sites.refresh_sites(None).await {
+                sleep(failures.record_failure("sites", &error.into())).await;
             }
+
             failures.reset();
-
-            if let ChangedSites::Only(sites) = &changed {
-                // After this time the writer has stopped waiting.
-                let _ = timeout(MAX_SPREAD_WAIT, self.wait_for_lanes(sites)).await;
-            }
+            self.update_site_tasks(&mut self.running.lock());
             watch.confirm();
         }
     }
 
-    /// A site that cannot be read does not hold up the others. An error is worth a retry.
-    async fn refresh_sites(&self) -> Result<(), ApiError> {
-        let store = &self.context.store;
-        let versions = store.list_site_versions().await?;
-        let versions: HashMap<SiteId, u64> = versions.into_iter().collect();
-        self.running.lock().sites.retain(|id, _| versions.contains_key(id));
-
-        let mut result = Ok(());
-        for (id, version) in versions {
-            let running_version = self.running.lock().sites.get(&id).map(|site| site.version);
-            if self.owns_site(&id) && running_version != Some(version) {
-                match store.find_site(&id).await {
-                    Ok(found) => found.into_iter().for_each(|site| self.start_or_update_site(site)),
-                    Err(error @ DeskStoreError::Unavailable(_)) => {
-                        result = result.and(Err(error.into()));
-                    }
-                    // A retry would not help, and every saved setting would wait for it.
-                    Err(error) => tracing::error!(
-                        event = "courier.site_unreadable",
-                        site = %id,
-                        %error,
-                        "cannot read a site's settings, trying again at the next change"
-                    ),
-                }
-            }
-        }
-        result
-    }
-
-    /// Waits until the lanes of these sites run with their newest configuration.
-    async fn wait_for_lanes(&self, sites: &BTreeSet<SiteId>) {
-        for id in sites {
-            let of_site =
-                |site: &RunningSite| (site.config.borrow().clone(), site.applied_config.clone());
-            let running = self.running.lock().sites.get(id).map(of_site);
-            if let Some((newest, mut applied)) = running {
-                // An error means that the site's task has ended.
-                let _ = applied.wait_for(|applied| applied.as_ref() == Some(&newest)).await;
-            }
-        }
-    }
-
-    fn start_or_update_site(&self, Versioned { version, value }: Versioned<SiteConfig>) {
-        let id = value.id.clone();
-        let config = Arc::new(value);
-        let mut running = self.running.lock();
-        if let Some(site) = running.sites.get_mut(&id) {
-            site.version = version;
-            site.config.send_replace(config);
-        } else if self.owns_site(&id) {
-            let site = Arc::new(FollowedSite::new(&id, &self.context, self.read_permits.clone()));
-            let (config, config_updates) = watch::channel(config);
-            let (applied, applied_config) = watch::channel(None);
-            let task = Supervisor::with_grace(STOP_GRACE);
-            let state =
-                (site.clone(), self.jobs.clone(), config_updates, applied, task.stop_token());
-            let run = with_clone(&state, |(site, jobs, config_updates, applied, stop)| {
-                follow_site(site, jobs, config_updates, applied, stop)
+    fn update_site_tasks(&self, running: &mut RunningTasks) {
+        let sites = &self.deps.sites;
+        running.sites.retain(|id, _| sites.find_site(id).is_some());
+        for site in sites.list_sites().iter().filter(|site| self.owns_site(&site.config.id)) {
+            running.sites.entry(site.config.id.clone()).or_insert_with(|| {
+                let task = Supervisor::new();
+                let state = (self.deps.clone(), site.config.id.clone());
+                task.spawn_isolated("courier.site", with_clone(&state, |(deps, id)| run_site(deps, id)));
+                task
             });
-            task.spawn_isolated("courier.site", run);
-            running.sites.insert(id, RunningSite { site, version, config, applied_config, task });
         }
     }
 
     /// Returns the tasks that must stop.
     fn remove_shards(&self, shards: &[ShardId]) -> Vec<Supervisor> {
         let mut running = self.running.lock();
-        self.owned_shards.remove_shards(shards);
-        let lost = running.sites.extract_if(|id, _| !self.owns_site(id));
-        let mut tasks: Vec<_> = lost.map(|(_, site)| site.task).collect();
+        self.deps.owned_shards.remove_shards(shards);
+        self.deps.link.ownership_change.notify_one();
+
+        let lost = running.sites.extract_if(.., |id, _| !self.owns_site(id));
+        let mut tasks = Vec::from_iter(lost.map(|(_, task)| task));
         if shards.contains(&COURIER_SINGLETON_SHARD) {
             tasks.append(&mut running.singletons);
         }
@@ -220,24 +158,13 @@ impl Follower {
 
 #[async_impl]
 impl Courier for Follower {
-    async fn notice_new_heads(
-        &self,
-        site: &SiteId,
-        notices: Vec<HeadNotice>,
-    ) -> Result<(), ApiError> {
-        if !self.owns_site(site) {
-            return Err(ApiError::OwnedByOtherNode);
-        }
-        // A site that has not started yet finds these events with its first check.
-        let followed = self.running.lock().sites.get(site).map(|running| running.site.clone());
-        if let Some(followed) = followed {
-            followed.queue_notices(&notices);
-        }
+    async fn observe_commits(&self, commits: Vec<PushedCommit>) -> Result<(), ApiError> {
+        self.deps.link.queue_commits(commits);
         Ok(())
     }
 }
 
-/// Epochs are not needed: the revision of each cursor rejects the changes of a former owner.
+/// Epochs are not needed: the new owner's claim rejects the saves of a former one.
 #[async_impl]
 impl ShardHost for Follower {
     async fn acquire_shards(&self, shards: &[(ShardId, Epoch)]) -> Result<(), AcquireError> {
@@ -246,6 +173,10 @@ impl ShardHost for Follower {
     }
 
     async fn release_shards(&self, shards: &[ShardId]) {
-        stop_all(self.remove_shards(shards)).await;
+        let tasks = self.remove_shards(shards);
+        let link = &self.deps.link;
+        let released = link.wait_for_status(|status| !shards.iter().any(|s| status.shards.contains(s)));
+        // The next owner repeats the work that is not stored by then.
+        let _ = tokio::join!(timeout(STOP_GRACE, released), join_all(tasks.iter().map(Supervisor::stop)));
     }
 }

@@ -1,44 +1,52 @@
-//! Follows conversations for the subscribers, so that none of them misses an event.
+//! Follows the stream of all events for the subscribers, so that none of them misses one.
 //!
-//! Lists, search, email, push, each messenger and each webhook must react to the events of
+//! Lists, reports, search, email, push, each messenger and each webhook must react to the events of
 //! conversations. They are slow and may fail for days, so a chat can never wait for them. Each of
-//! them is therefore a `Subscriber` that reads the journal at its own pace, and has a stored cursor
-//! for each conversation.
+//! them is therefore a `Subscriber`, which is called after the commit, at its own pace.
 //!
-//! For example, Ben resolves a conversation on a site with a webhook. After the commit, `sessions`
-//! sends the courier a notice. The webhook's lane, which is one task for each subscriber of a site,
-//! reads the cursor, calls the subscriber with the events after it, and stores the new cursor. That
-//! is the only write, and concurrent calls share their queries and commits. If the lane is full or
-//! the call fails, the work waits in the table of cursors instead, as timers do, and the lane reads
-//! it when it is due.
+//! The stream reaches a courier in two ways. `sessions` pushes the committed events, which is fast
+//! but may lose some. The journal's commit log is complete, and says which conversations have
+//! advanced. The courier reads it once a second, or earlier when the `seq` of a push shows a gap.
+//! Only events that no push has brought are read from the journal.
 //!
-//! Notices live only in memory, so a crash may lose them. `checks` therefore lists the changed
-//! summaries once a minute, and finds the events of which no notice has arrived. A courier may also
-//! crash after a call and before it has stored the cursor. The site's next owner then repeats that
-//! call, so every subscriber must tolerate repeats. Each cursor has a revision, which rejects the
-//! late write of a former owner.
+//! For example, Ben resolves a chat on a site with a webhook. The push arrives, the webhook's
+//! subscriber is called with its events, and its cursor moves on in memory. Nothing is written. Up
+//! to a second later the courier finds the same commit in the log, sees that it is finished, and
+//! stores its position in the log. That one write serves all conversations and subscribers.
 //!
-//! Following must stay cheap beside the chats. The notice of a plain message waits 3 s unless the
-//! site has a webhook or a push key. Email has no cursor until a conversation has an address or an
-//! event that concerns email, and the assistant has none until it is asked. On a busy site, lists,
-//! reports and search fall behind on purpose (`site_load`).
+//! If the webhook had failed, the same transaction would have stored a row for its cursor. The
+//! position thus passes only work that is finished or has such a row, and one conversation that
+//! keeps failing holds up no other. Its later events wait behind its row. Timers, and the work
+//! for which a slow subscriber has no room, wait in rows too.
+//!
+//! After a crash the next owner of the shards goes on from the stored position, so the events of
+//! the last second come again. Every subscriber must therefore tolerate repeats. If the position
+//! lies outside the log, as after an hour without any courier or a failover that has lost commits,
+//! the new owner scans the conversations that have changed since. That repeats about a minute.
+//!
+//! Each cursor belongs to a shard. That is usually the shard of its conversation, so the work of one
+//! site spreads over all couriers (`WorkPlace`).
+//!
+//! `open_cursors` decides what is due, `stream_reader` moves the bytes for it, and
+//! `cursors::positions` explains how shards change their owner.
 
 mod call;
 mod call_group;
-mod catch_up;
-mod checks;
-mod followed_site;
+mod call_tasks;
 mod follower;
-mod lane;
-mod lane_handle;
 mod metrics;
-mod noticed_heads;
+mod open_cursors;
 mod pages;
 mod pauses;
+mod pushed_events;
+mod scans;
+mod site_catalog;
 mod site_health;
-mod site_load;
+mod site_task;
+mod stream_link;
+mod stream_reader;
 mod subscriber;
-mod subscriptions;
+mod subscription;
 #[cfg(test)]
 mod tests;
 
@@ -47,5 +55,5 @@ pub(crate) use follower::Follower;
 pub(crate) use pauses::{FailureStreak, SUBSCRIBER_BACKOFF};
 pub(crate) use subscriber::{
     BatchOutcome, CourierJob, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
-    SubscriberStart,
+    SubscriberStart, WorkPlace,
 };

@@ -1,24 +1,22 @@
-//! Reads pages of events for the lanes of one site. Lanes that need the same page at about the same
-//! time share one read, and short pages share one call.
+//! Reads pages of events from the journal. The short pages of many calls share one read.
 
+use super::pushed_events::ConversationTail;
+use super::subscription::Subscription;
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::{FollowedEvent, FollowedEventPage, Sessions};
 use frontdesk_runtime::CallGatherer;
-use parking_lot::Mutex;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{OnceCell, Semaphore};
-use tokio::time::Instant;
+use tokio::sync::Semaphore;
 
-/// Half of the reads of the process, so that one site cannot hold up the others.
-const MAX_CONCURRENT_READS_OF_SITE: usize = 128;
+/// Pages of events that all sites read at once.
+const MAX_CONCURRENT_READS: usize = 256;
 /// Half of a full page.
-pub(super) const SHORT_PAGE_EVENTS: u32 = 100;
-const MAX_SHARED_PAGES: usize = 512;
-const MAX_SHARING_TIME: Duration = Duration::from_secs(1);
+const SHORT_PAGE_EVENTS: u32 = 100;
 
 pub(super) struct ConversationPage {
     pub(super) summary: Arc<ConversationSummary>,
@@ -26,102 +24,69 @@ pub(super) struct ConversationPage {
     pub(super) has_more: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) struct PageKey {
-    pub(super) conversation: ConversationId,
-    pub(super) after: Seq,
-    /// The head that the reader knows of. An earlier read may not contain it.
-    pub(super) head: Seq,
-}
-
-type PageCell = Arc<OnceCell<Arc<ConversationPage>>>;
-
-#[derive(Default)]
-struct SharedPage {
-    cell: PageCell,
-    readers: Vec<String>,
-}
-
-struct SharedPages {
-    since: Instant,
-    by_key: HashMap<PageKey, SharedPage>,
-}
-
-impl SharedPages {
-    fn new() -> Self {
-        Self { since: Instant::now(), by_key: HashMap::new() }
+impl ConversationPage {
+    /// `None` if an event cannot be decoded. The read of the journal then names the error.
+    pub(super) fn of_pushed_events(tail: ConversationTail) -> Option<Self> {
+        let events = tail.events.iter();
+        let events = events.map(|one| decode_event(&one.encoded_event, one.previous_public_seq).ok());
+        Some(Self { events: events.collect::<Option<_>>()?, summary: tail.summary, has_more: false })
     }
 }
+
+/// The page begins after this event.
+type PageStart = (ConversationId, Seq);
 
 pub(super) struct PageReader {
     sessions: Arc<dyn Sessions>,
-    short_reads: CallGatherer<(ConversationId, Seq), Option<FollowedEventPage>, ApiError>,
-    site_permits: Semaphore,
-    process_permits: Arc<Semaphore>,
-    shared: Mutex<SharedPages>,
+    short_reads: CallGatherer<PageStart, Option<FollowedEventPage>, ApiError>,
+    process_permits: Semaphore,
 }
 
 impl PageReader {
-    pub(super) fn new(sessions: Arc<dyn Sessions>, process_permits: Arc<Semaphore>) -> Self {
-        let site_permits = Semaphore::new(MAX_CONCURRENT_READS_OF_SITE);
+    pub(super) fn new(sessions: Arc<dyn Sessions>) -> Self {
         let reader = sessions.clone();
         let short_reads = CallGatherer::start("courier.pages", Duration::ZERO, move |starts| {
-            let reader = reader.clone();
-            async move { reader.follow_event_pages(starts).await }
+            read_each_page_once(reader.clone(), starts)
         });
-        let shared = Mutex::new(SharedPages::new());
-        Self { sessions, short_reads, site_permits, process_permits, shared }
+        Self { sessions, short_reads, process_permits: Semaphore::new(MAX_CONCURRENT_READS) }
     }
 
+    /// `head` only tells whether the page will be short.
     pub(super) async fn read_page(
         &self,
-        reader: &str,
-        key: PageKey,
-    ) -> Result<Arc<ConversationPage>, ApiError> {
-        let cell = self.find_or_add_cell(reader, key);
-        cell.get_or_try_init(|| self.fetch_page(key)).await.cloned()
-    }
-
-    pub(super) fn forget_pages(&self) {
-        *self.shared.lock() = SharedPages::new();
-    }
-
-    /// A reader never gets the same page twice, because it may have appended events since.
-    fn find_or_add_cell(&self, reader: &str, key: PageKey) -> PageCell {
-        if key.after >= key.head {
-            // A timer has fired. No new head proves that an earlier read is recent enough.
-            return PageCell::default();
-        }
-        let mut shared = self.shared.lock();
-        if shared.since.elapsed() > MAX_SHARING_TIME || shared.by_key.len() >= MAX_SHARED_PAGES {
-            *shared = SharedPages::new();
-        }
-        let page = shared.by_key.entry(key).or_default();
-        if page.readers.iter().any(|name| name == reader) {
-            *page = SharedPage::default();
-        }
-        page.readers.push(reader.to_owned());
-        page.cell.clone()
-    }
-
-    pub(super) async fn fetch_page(&self, key: PageKey) -> Result<Arc<ConversationPage>, ApiError> {
+        subscription: &Subscription,
+        (conversation, after): PageStart,
+        head: Seq,
+    ) -> Result<ConversationPage, ApiError> {
         // Nothing closes these semaphores.
-        let _site_permit = self.site_permits.acquire().await;
+        let _site_permit = subscription.read_permits.acquire().await;
         let _process_permit = self.process_permits.acquire().await;
-        let gathered = match key.head.get().saturating_sub(key.after.get()) {
-            ..=SHORT_PAGE_EVENTS => self.short_reads.call((key.conversation, key.after)).await,
+        let gathered = match head.get().saturating_sub(after.get()) {
+            ..=SHORT_PAGE_EVENTS => self.short_reads.call((conversation, after)).await,
             _ => None,
         };
         let page = match gathered {
             Some(Ok(Some(page))) => page,
             // One conversation may have failed the whole call.
-            _ => self.sessions.follow_event_page(key.conversation, key.after).await?,
+            _ => self.sessions.follow_event_page(conversation, after).await?,
         };
+
         let events = page.events.into_iter().map(FollowedEvent::into_event);
-        Ok(Arc::new(ConversationPage {
+        Ok(ConversationPage {
             summary: Arc::new(page.summary),
             events: events.collect::<Result<_, _>>()?,
             has_more: page.has_more,
-        }))
+        })
     }
+}
+
+/// After a lost push, all subscribers of a conversation ask for the same page.
+async fn read_each_page_once(
+    sessions: Arc<dyn Sessions>,
+    starts: Vec<PageStart>,
+) -> Result<Vec<Option<FollowedEventPage>>, ApiError> {
+    let distinct = Vec::from_iter(BTreeSet::from_iter(starts.iter().copied()));
+    let pages = sessions.follow_event_pages(distinct.clone()).await?;
+    let pages = BTreeMap::from_iter(distinct.into_iter().zip(pages));
+    Ok(starts.iter().map(|start| pages.get(start).cloned().flatten()).collect())
 }

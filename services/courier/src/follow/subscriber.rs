@@ -2,6 +2,7 @@
 
 use super::pauses::SUBSCRIBER_BACKOFF;
 use async_trait::async_trait;
+use frontdesk_core::cluster::commit_log::LogEntry;
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::problem::Problem;
@@ -15,8 +16,8 @@ use tokio_util::sync::CancellationToken;
 /// One job of the courier, such as search or webhooks.
 #[async_trait]
 pub(crate) trait CourierJob: Send + Sync + 'static {
-    /// Called when a site is acquired and after each change of its configuration. A name that is no
-    /// longer returned loses its cursors.
+    /// Called in every courier for every site, and again after each change of its configuration. A
+    /// name that is no longer returned loses its cursors.
     fn subscribers_of_site(&self, _site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         Vec::new()
     }
@@ -25,6 +26,10 @@ pub(crate) trait CourierJob: Send + Sync + 'static {
     async fn finish_subscriber(&self, _site: &SiteId, _name: &str) -> Result<(), ApiError> {
         Ok(())
     }
+
+    /// Called once a second with the live chats of this courier's shards that have got only plain
+    /// messages. At full load there are thousands, so it must be cheap.
+    fn observe_plain_messages(&self, _entries: &[LogEntry]) {}
 
     /// Runs while this courier owns the site. The future may be dropped at any time.
     async fn run_for_site(&self, _site: &SiteId) {}
@@ -37,7 +42,7 @@ pub(crate) trait CourierJob: Send + Sync + 'static {
     async fn run_singleton(&self, _stop: CancellationToken) {}
 }
 
-/// Follows all conversations of a site, each with a stored cursor.
+/// Follows all conversations of a site.
 #[async_trait]
 pub(crate) trait Subscriber: Send + Sync + 'static {
     fn profile(&self) -> SubscriberProfile;
@@ -54,53 +59,57 @@ pub(crate) struct SubscriberProfile {
     /// The label in metrics.
     pub(crate) kind: &'static str,
     pub(crate) pace: Pace,
+    pub(crate) runs_in: WorkPlace,
     /// Read only when the name first appears.
     pub(crate) start: SubscriberStart,
-    /// Conversations of the site that are handled at once.
+    /// Conversations of the site that one courier handles at once.
     pub(crate) max_concurrency: usize,
 }
 
+/// How soon a subscriber is called. Plain messages are those of a live chat that leave its summary
+/// as it is. They are most of all events, so few subscribers are called for each of them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Pace {
-    /// Called at once after every event. `SiteConfig::has_prompt_subscribers` must agree.
+    /// At once after every event.
     Prompt,
-    /// Called at once when the summary changes, and otherwise with the next check.
-    Lazy,
-    /// Like `Lazy`, but only from the moment at which a conversation may concern email.
-    ForEmail,
-    /// Called only when a conversation asks the assistant for a reply.
-    ForAssistant,
-    /// Like `Lazy`, but a few seconds later in a traffic spike.
+    /// At once when the summary changes. Plain messages may be left out.
+    OnChange,
+    /// Like `OnChange`, but plain messages come some time later.
     ForLists,
-    /// Called after every event. Plain messages wait some seconds, and on a busy site all events do.
-    ForSearch,
+    /// Like `ForLists` in a conversation that may concern email, and like `OnChange` in the others.
+    ForEmail,
+    /// At once unless the conversation is live. A live chat gathers its events for a while.
+    WhenQuiet,
 }
 
-impl Pace {
-    /// No customer waits for such a subscriber, so it yields to the chats.
-    pub(super) fn is_background(self) -> bool {
-        matches!(self, Self::ForLists | Self::ForSearch)
-    }
+/// The courier that calls a subscriber for a conversation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum WorkPlace {
+    /// The work of one site spreads over all couriers.
+    ConversationOwner,
+    /// For a subscriber that keeps the limits of an account in memory, such as a mail server's.
+    SiteOwner,
 }
 
 /// The first events that a new subscriber gets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SubscriberStart {
-    /// Only such a subscriber gets imported events.
+    /// It exists as long as its site, and builds something from all events. Only such a subscriber
+    /// gets imported events.
     Beginning,
+    /// The time at which it was configured. A courier that is behind leaves out earlier events.
     At(Timestamp),
-    /// The last time at which a courier saw the site without this subscriber.
+    /// The events that the courier has not passed yet.
     WhenAdded,
 }
 
 #[derive(Debug, Clone)]
 pub(crate) struct EventBatch {
     pub(crate) site: Arc<SiteConfig>,
-    /// At least as new as `events`. Its read positions may be outdated.
+    /// At least as new as `events`, but it may lack the effect of the subscriber's last call. Its read
+    /// positions may be outdated.
     pub(crate) summary: Arc<ConversationSummary>,
     pub(crate) cursor: Seq,
-    /// With `Pace::ForLists`, usually all events of a short conversation up to `cursor`.
-    pub(crate) earlier_events: Vec<Event>,
     /// The events after `cursor`, of all audiences. Empty if only a timer has fired.
     pub(crate) events: Vec<Event>,
     /// More events follow. They come at once if the new cursor is `last_seq`.
@@ -121,16 +130,18 @@ impl EventBatch {
     /// A cursor that leaves out the further pages if they have only plain messages. All other events
     /// store a summary. The newest message still comes.
     pub(crate) fn cursor_after_plain_messages(&self) -> Seq {
-        match self.has_more && self.summary.head_seq <= self.last_seq() {
-            true => self.last_seq().max(Seq::new(self.head.get().saturating_sub(1))),
-            false => self.last_seq(),
+        if self.has_more && self.summary.head_seq <= self.last_seq() {
+            self.last_seq().max(Seq::new(self.head.get().saturating_sub(1)))
+        } else {
+            self.last_seq()
         }
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct BatchOutcome {
-    /// From the batch's cursor to its `cursor_after_plain_messages`. Later events come again.
+    /// From the batch's cursor to its `cursor_after_plain_messages`. Later events come again, with
+    /// the call that `next` must then ask for.
     pub(crate) cursor: Seq,
     pub(crate) next: NextCall,
 }
@@ -158,7 +169,7 @@ impl BatchOutcome {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum NextCall {
     OnNewEvents,
-    /// At this time, or earlier if there are new events.
+    /// Within a second after this time, or earlier if there are new events.
     At(Timestamp),
     /// The call failed. New events cause no earlier call.
     Retry {

@@ -344,7 +344,8 @@ fn apply_command(
 /// Whether the event changes no field that lists, queues or routing use. The courier may skip it.
 fn leaves_lists_unchanged(body: &EventBody) -> bool {
     match body {
-        EventBody::Message { question: None, origin: None, .. } | EventBody::Whisper { .. } => true,
+        EventBody::Message { question: None, origin: None, delivery: None, .. }
+        | EventBody::Whisper { .. } => true,
         EventBody::Note { mentions, .. } => mentions.is_empty(),
         EventBody::PagesVisited(_) => true,
         _ => false,

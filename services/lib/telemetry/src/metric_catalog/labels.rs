@@ -37,7 +37,8 @@ declare_labels! {
     REDIS_CONNECTION_SIDE: "side" = &["publisher", "subscriber"];
     SHARD_ROLE: "shard_role" = &["sessions", "queueing", "routing", "courier"];
     SUBSCRIBER_KIND: "kind" =
-        &["inbox", "search", "email", "notifications", "push", "rules", "webhook", "channel", "assistant", "voice"];
+        &["inbox", "reports", "search", "email", "notifications", "push", "rules", "webhook", "channel",
+            "assistant", "voice"];
     CHANNEL_ITEM_OUTCOME: "outcome" = &["handled", "postponed", "dropped", "forged"];
     DELIVERY_STATE: "state" =
         &["sending", "delayed", "overdue", "waiting", "sent", "delivered", "read", "failed"];

@@ -12,6 +12,7 @@ use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_runtime::changes::{ChangeTopic, ChangedSites};
+use std::collections::BTreeSet;
 
 pub(super) const TABLES: FeatureTables =
     FeatureTables { schema: Some(frontdesk_store::schema!("sites")), personal_data: &[] };
@@ -46,6 +47,15 @@ impl DeskDatabase {
 
     pub async fn list_site_versions(&self) -> StoreResult<Vec<(SiteId, u64)>> {
         let select = sql!("SELECT id, version FROM {LIVE_SITES}");
+        self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await
+    }
+
+    /// Leaves out the sites that do not exist.
+    pub async fn find_site_versions(
+        &self,
+        ids: &BTreeSet<SiteId>,
+    ) -> StoreResult<Vec<(SiteId, u64)>> {
+        let select = sql!("SELECT id, version FROM {LIVE_SITES} AND id = ANY($1)", as_list(ids));
         self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await
     }
 

@@ -25,10 +25,12 @@ const MAX_RESERVED_BYTES: u64 = 2 * 1024 * 1024 * 1024;
 /// A copy of the desk's tables from before the copy of the journal. It is not part of the backup.
 const EARLY_DESK_FILE: &str = "early-desk.db";
 const REPLACE_CURSORS: &str = "BEGIN;
-    DELETE FROM main.subscribers;
+    DELETE FROM main.cursors;
     DELETE FROM main.subscriptions;
+    DELETE FROM main.stream_positions;
     INSERT INTO main.subscriptions SELECT * FROM early.subscriptions;
-    INSERT INTO main.subscribers SELECT * FROM early.subscribers;
+    INSERT INTO main.cursors SELECT * FROM early.cursors;
+    INSERT INTO main.stream_positions SELECT * FROM early.stream_positions;
     COMMIT";
 
 /// Copies the data folder `data` into the new folder `backup`. The backup contains everything that
@@ -138,7 +140,7 @@ fn delete_shard_epochs(journal: &Path) -> Result<(), BackupError> {
     copy.close().map_err(|(_, e)| database_error(journal)(e))
 }
 
-/// Takes the courier's cursors from `early_desk`, and removes that file.
+/// Takes the courier's position and cursors from `early_desk`, and removes that file.
 fn replace_cursors(desk: &Path, early_desk: &Path) -> Result<(), BackupError> {
     let copy = Connection::open(desk).map_err(database_error(desk))?;
     overwrite_removed_data(&copy).map_err(database_error(desk))?;
@@ -183,7 +185,9 @@ mod tests {
         let create_desk_with_cursor = |data: &Path, seq: u32| {
             open_test_desk(&DataFolder::lock(data).unwrap()).close();
             let file = data.join(desk::DESK_FILE_NAME);
-            let rows = format!("INSERT INTO subscribers VALUES ({seq})");
+            let rows = format!(
+                "INSERT INTO cursors VALUES ({seq}); INSERT INTO stream_positions VALUES ({seq})"
+            );
             Connection::open(&file).unwrap().execute_batch(&rows).unwrap();
             file
         };
@@ -192,8 +196,9 @@ mod tests {
         replace_cursors(&late, &early).unwrap();
 
         let backup = Connection::open(&late).unwrap();
-        let seq = backup.query_row("SELECT seq FROM subscribers", [], |row| row.get::<_, u32>(0));
-        assert_eq!(seq.unwrap(), 3);
+        for select in ["SELECT seq FROM cursors", "SELECT saves FROM stream_positions"] {
+            assert_eq!(backup.query_row(select, [], |row| row.get::<_, u32>(0)).unwrap(), 3);
+        }
         assert!(!early.exists());
     }
 }

@@ -1,0 +1,197 @@
+//! Stores how far each courier has followed the commit log, and hands that over with the shards.
+//!
+//! A row of `stream_positions` says: for these shards, every event up to this position has been
+//! handled, or its conversation has a row in `cursors`. A courier rewrites its one row about once a
+//! second, in the same transaction as those cursors.
+//!
+//! Whenever its shards change, a courier claims them with a new row of the next generation, and closes
+//! all rows that name one of them. A closed row rejects further saves, so a former owner can no
+//! longer change a cursor. It still tells the new owner where to go on: each shard continues from the
+//! newest row that names it and has a position.
+//!
+//! A row also counts its saves. If the database has lost the latest ones in a failover, the count is
+//! too low for the next save. The courier then starts again from the position that is left, and so
+//! writes the lost cursors and list rows again.
+
+use super::records::{CursorKey, SubscriberCursor};
+use super::store::build_cursor_changes;
+use crate::store::CourierStore;
+use frontdesk_core::cluster::commit_log::LogPosition;
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::time::Timestamp;
+use frontdesk_desk_store::desk::{DeskStoreError, Row, StoreResult, as_json, as_list};
+use frontdesk_desk_store::sql;
+use std::collections::BTreeSet;
+
+const IS_STILL_CLAIMED: &str = "generation = $1 AND saves >= $2 AND NOT is_closed";
+/// Two couriers that claim at the same time choose the same generation, and one must try again.
+const MAX_CLAIM_ATTEMPTS: u32 = 8;
+
+/// The right to store the position and the cursors of some shards.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct ShardClaim {
+    generation: u64,
+    saves: u64,
+}
+
+/// A position in the log, and the time at which it was the log's end.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct StreamPosition {
+    pub(crate) log: LogPosition,
+    pub(crate) read_at: Timestamp,
+}
+
+/// Shards that continue from the same position.
+pub(crate) type ShardGroup = (BTreeSet<ShardId>, StreamPosition);
+
+struct PositionRow {
+    generation: u64,
+    shards: BTreeSet<ShardId>,
+    is_closed: bool,
+    position: Option<StreamPosition>,
+}
+
+impl CourierStore {
+    /// Returns where the shards continue. Those that no courier has had begin with the log.
+    ///
+    /// # Errors
+    /// `Missing` if the caller has lost its `previous` claim, so that its memory may be outdated.
+    pub(crate) async fn claim_shards(
+        &self,
+        shards: &BTreeSet<ShardId>,
+        previous: Option<ShardClaim>,
+    ) -> StoreResult<(ShardClaim, Vec<ShardGroup>)> {
+        let mut attempts = 1;
+        let generation = loop {
+            match self.insert_claim(shards, previous).await {
+                Err(DeskStoreError::Taken(_)) if attempts < MAX_CLAIM_ATTEMPTS => attempts += 1,
+                result => break result?,
+            }
+        };
+
+        // The former owners may have saved until their rows were closed.
+        let rows = self.list_positions().await?;
+        let superseded = list_superseded_generations(&rows);
+        if !superseded.is_empty() {
+            let delete = sql!(
+                "DELETE FROM stream_positions WHERE generation = ANY($1)",
+                as_list(superseded)
+            );
+            self.execute(delete).await?;
+        }
+
+        Ok((ShardClaim { generation, saves: 0 }, group_shards(shards, rows)))
+    }
+
+    async fn insert_claim(
+        &self,
+        shards: &BTreeSet<ShardId>,
+        previous: Option<ShardClaim>,
+    ) -> StoreResult<u64> {
+        let rows = self.list_positions().await?;
+        let generation = rows.first().map_or(1, |newest| newest.generation + 1);
+        let overlapping = rows.iter().filter(|row| !row.is_closed && !row.shards.is_disjoint(shards));
+
+        // The insert goes first, because its key lets only one claim at a time close rows.
+        let mut statements = vec![sql!(
+            "INSERT INTO stream_positions (generation, shards) VALUES ($1, $2)",
+            generation,
+            as_json(shards),
+        )];
+        statements.extend(previous.map(|claim| {
+            let close = sql!(
+                "UPDATE stream_positions SET is_closed = true WHERE {IS_STILL_CLAIMED}",
+                claim.generation,
+                claim.saves,
+            );
+            close.or_missing("claim")
+        }));
+        statements.push(sql!(
+            "UPDATE stream_positions SET is_closed = true WHERE generation = ANY($1)",
+            as_list(overlapping.map(|row| row.generation)),
+        ));
+        self.transaction(statements).await?;
+        Ok(generation)
+    }
+
+    /// The newest comes first.
+    async fn list_positions(&self) -> StoreResult<Vec<PositionRow>> {
+        let select = sql!(
+            "SELECT generation, shards, is_closed, log_position, read_at FROM stream_positions
+            ORDER BY generation DESC"
+        );
+        self.fetch_all(select, read_position_row).await
+    }
+
+    /// Stores the cursors that wait, removes the rows of the others, and moves the position.
+    ///
+    /// # Errors
+    /// `Missing` if the claim is lost. Nothing is stored then.
+    pub(crate) async fn save_progress(
+        &self,
+        claim: &mut ShardClaim,
+        position: Option<&StreamPosition>,
+        cursors: Vec<(CursorKey<'_>, &SubscriberCursor)>,
+    ) -> StoreResult<()> {
+        let update = sql!(
+            "UPDATE stream_positions SET saves = $2::bigint + 1,
+                log_position = coalesce($3, log_position), read_at = coalesce($4, read_at)
+            WHERE {IS_STILL_CLAIMED}",
+            claim.generation,
+            claim.saves,
+            position.map(|position| as_json(&position.log)),
+            position.map(|position| position.read_at),
+        );
+        let mut statements = vec![update.or_missing("claim")];
+        statements.extend(build_cursor_changes(cursors));
+        self.transaction(statements).await?;
+
+        claim.saves += 1;
+        Ok(())
+    }
+}
+
+fn read_position_row(row: &mut Row) -> StoreResult<PositionRow> {
+    let generation = row.read()?;
+    let shards = row.read_json()?;
+    let is_closed = row.read()?;
+    // A position that cannot be read counts as none, which only repeats events.
+    let log = row.read::<Option<String>>()?.and_then(|json| serde_json::from_str(&json).ok());
+    let read_at = row.read()?;
+    let position = log.map(|log| StreamPosition { log, read_at });
+    Ok(PositionRow { generation, shards, is_closed, position })
+}
+
+/// `rows` begin with the newest.
+fn group_shards(shards: &BTreeSet<ShardId>, rows: Vec<PositionRow>) -> Vec<ShardGroup> {
+    let mut left = shards.clone();
+    let mut groups = Vec::new();
+    for row in rows {
+        let Some(position) = row.position else { continue };
+        groups.push((&left & &row.shards, position));
+        left = &left - &row.shards;
+    }
+
+    groups.push((left, StreamPosition::default()));
+    groups.retain(|(shards, _)| !shards.is_empty());
+    groups
+}
+
+/// The rows from which no shard will continue. The newest row stays, so that its generation is never
+/// given out again.
+fn list_superseded_generations(rows: &[PositionRow]) -> Vec<u64> {
+    let mut covered = BTreeSet::new();
+    let mut superseded = Vec::new();
+    for (index, row) in rows.iter().enumerate() {
+        let is_needed = row.position.is_some() && !row.shards.is_subset(&covered);
+        if is_needed {
+            covered.extend(row.shards.iter().copied());
+        } else if row.is_closed && index > 0 {
+            superseded.push(row.generation);
+        }
+    }
+    superseded
+}
+
+#[cfg(test)]
+frontdesk_fakes::test_stored_samples!(log_position: LogPosition);

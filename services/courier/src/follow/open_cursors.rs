@@ -1,0 +1,445 @@
+//! The cursors of the conversations that have changed lately. This module decides which subscriber
+//! is called and which rows must be stored. It does no I/O and reads no clock.
+//!
+//! A conversation that is not here has been handled up to the stored position, except for its rows.
+//! So a cursor may only be created where nothing can lie before it: from an entry of the log, from
+//! the push of a conversation's first event, or from a row. Any other push must continue a cursor
+//! without a gap, or else it is left to the log.
+//!
+//! Memory has no timers. A cursor that becomes due later, or for which its subscriber has no room,
+//! is stored, and is called when the table names it. It may therefore leave memory at any time.
+
+use super::pushed_events::{ConversationTail, PushedEvents};
+use super::subscriber::Pace;
+use super::subscription::{Subscription, SubscriptionId};
+use crate::cursors::records::{CursorKey, SubscriberCursor};
+use frontdesk_core::cluster::commit_log::{CommitKind, LogEntry};
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::api::courier::PushedCommit;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// Calls of one subscriber that may wait in memory for their turn. All others wait in the table.
+const MAX_WAITING_CALLS: usize = 256;
+/// About 150 MiB with their summaries. Beyond this number, each leaves as soon as it can.
+const MAX_CONVERSATIONS: usize = 50_000;
+/// The log is read about once a second. A chat that has left memory costs two reads when it returns.
+const IDLE_READS_OF_LIVE_CHAT: u64 = 900;
+const IDLE_READS_OF_OTHERS: u64 = 60;
+const READS_BETWEEN_SWEEPS: u64 = 30;
+
+/// A live chat gathers its events for search and reports at least this long.
+const SHORTEST_QUIET_DELAY: Millis = Millis::from_secs(5);
+/// With many chats the delays grow, so that search takes only four live chats a second, and lists
+/// take the plain messages of a hundred. Most chats of a large team are then indexed once.
+const QUIET_DELAY_PER_CHAT: u64 = 250;
+const LIST_DELAY_PER_CHAT: u64 = 10;
+const LONGEST_DELAY: Millis = Millis::from_mins(10);
+
+/// Rows by conversation and subscriber.
+pub(super) type StoredCursors = BTreeMap<(ConversationId, String), SubscriberCursor>;
+
+/// A call that must begin. Its end must be reported with `finish_call`.
+pub(super) struct PlannedCall {
+    pub(super) subscription: Arc<Subscription>,
+    pub(super) cursor: SubscriberCursor,
+    /// All events after the cursor, if pushes have brought them.
+    pub(super) pushed: Option<ConversationTail>,
+}
+
+pub(super) struct CallResult {
+    pub(super) cursor: SubscriberCursor,
+    /// Keeps `due_at` even if new events have arrived during the call.
+    pub(super) keeps_due_time: bool,
+    /// The summary and the head, if the call has read the journal to its end.
+    pub(super) read_summary: Option<(Arc<ConversationSummary>, Seq)>,
+}
+
+struct OpenCursor {
+    subscription: Arc<Subscription>,
+    shard: ShardId,
+    cursor: SubscriberCursor,
+    is_running: bool,
+    /// The time for which events have asked that arrived during the call.
+    news_due_at: Option<Timestamp>,
+    /// Also true while it is unknown whether a write has succeeded.
+    may_have_row: bool,
+    is_changed: bool,
+}
+
+impl OpenCursor {
+    fn is_unsaved(&self) -> bool {
+        self.is_changed && (self.may_have_row || self.cursor.is_waiting())
+    }
+
+    /// `due_at` is `None` if the subscriber does not want the new events.
+    fn raise_head(&mut self, head: Seq, due_at: Option<Timestamp>) {
+        let cursor = &mut self.cursor;
+        cursor.head = head;
+        if self.is_running {
+            self.news_due_at = earliest(self.news_due_at, due_at);
+        } else if cursor.attempts > 0 {
+            // An operator who skips all events needs the head.
+            self.is_changed = true;
+        } else if due_at.is_some() {
+            let due_at = earliest(cursor.due_at, due_at);
+            self.is_changed |= due_at != cursor.due_at;
+            cursor.due_at = due_at;
+        } else if !cursor.is_waiting() {
+            cursor.seq = head;
+        }
+    }
+}
+
+#[derive(Default)]
+struct OpenConversation {
+    cursors: Vec<OpenCursor>,
+    pushed: PushedEvents,
+    is_live: bool,
+    /// The number of log reads at its last change.
+    changed_at_read: u64,
+}
+
+impl OpenConversation {
+    fn find_cursor(&mut self, id: SubscriptionId) -> Option<&mut OpenCursor> {
+        self.cursors.iter_mut().find(|open| open.subscription.id == id)
+    }
+
+    fn add_cursor(
+        &mut self,
+        subscription: &Arc<Subscription>,
+        cursor: SubscriberCursor,
+        may_have_row: bool,
+    ) {
+        // A removed subscriber of the same name would write the same row.
+        self.cursors.retain(|open| open.subscription.profile.name != subscription.profile.name);
+        self.cursors.push(OpenCursor {
+            subscription: subscription.clone(),
+            shard: subscription.shard_of_cursor(cursor.conversation),
+            cursor,
+            is_running: false,
+            news_due_at: None,
+            may_have_row,
+            is_changed: false,
+        });
+    }
+}
+
+/// The calls that have begun, and those that wait in the table.
+#[derive(Default)]
+struct CallLoad {
+    running: BTreeMap<SubscriptionId, usize>,
+    /// These subscribers have due rows. New work goes behind those, or they would never get a turn.
+    backlogs: BTreeMap<SubscriptionId, Arc<Subscription>>,
+    planned: Vec<PlannedCall>,
+}
+
+impl CallLoad {
+    fn count_running(&self, subscription: &Subscription) -> usize {
+        self.running.get(&subscription.id).copied().unwrap_or(0)
+    }
+
+    fn start_if_due(&mut self, open: &mut OpenCursor, pushed: &PushedEvents, now: Timestamp) {
+        let subscription = &open.subscription;
+        if open.is_running || open.cursor.due_at.is_none_or(|due_at| due_at > now) {
+            return;
+        }
+
+        let limit = subscription.profile.max_concurrency + MAX_WAITING_CALLS;
+        if self.backlogs.contains_key(&subscription.id) || self.count_running(subscription) >= limit {
+            self.backlogs.insert(subscription.id, subscription.clone());
+        } else {
+            self.start_call(open, pushed);
+        }
+    }
+
+    fn start_call(&mut self, open: &mut OpenCursor, pushed: &PushedEvents) {
+        if open.subscription.is_removed() {
+            return;
+        }
+
+        open.is_running = true;
+        *self.running.entry(open.subscription.id).or_default() += 1;
+        let cursor = open.cursor.clone();
+        let pushed = pushed.find_events_after(cursor.seq, cursor.head);
+        self.planned.push(PlannedCall { subscription: open.subscription.clone(), cursor, pushed });
+    }
+
+    fn count_ended_call(&mut self, id: SubscriptionId) {
+        match self.running.get_mut(&id) {
+            Some(running) if *running > 1 => *running -= 1,
+            _ => drop(self.running.remove(&id)),
+        }
+    }
+}
+
+pub(super) struct OpenCursors {
+    conversations: BTreeMap<ConversationId, OpenConversation>,
+    /// The conversations that have changed since the last save.
+    changed: BTreeSet<ConversationId>,
+    calls: CallLoad,
+    log_reads: u64,
+    /// Lists and email see the plain messages of a live chat after this time.
+    plain_message_delay: Millis,
+}
+
+impl OpenCursors {
+    pub(super) fn new(plain_message_delay: Millis) -> Self {
+        let (conversations, changed, calls) = Default::default();
+        Self { conversations, changed, calls, log_reads: 0, plain_message_delay }
+    }
+
+    pub(super) fn has_cursor(&self, conversation: ConversationId, id: SubscriptionId) -> bool {
+        let cursors = self.conversations.get(&conversation).map(|open| &open.cursors);
+        cursors.is_some_and(|cursors| cursors.iter().any(|open| open.subscription.id == id))
+    }
+
+    /// `subscriptions` are those for which this courier works in the conversation. Returns whether
+    /// one of them waits for these events, and cannot take them before the log has been read.
+    pub(super) fn add_pushed_commit(
+        &mut self,
+        commit: PushedCommit,
+        subscriptions: &[Arc<Subscription>],
+        now: Timestamp,
+    ) -> bool {
+        let entry = commit.entry.clone();
+        let open = self.change_conversation(entry.conversation);
+        open.pushed.add_commit(commit);
+
+        let mut needs_log = false;
+        for subscription in subscriptions {
+            let open = self.conversations.entry(entry.conversation).or_default();
+            if entry.after == Seq::ZERO && open.find_cursor(subscription.id).is_none() {
+                let cursor = SubscriberCursor::finished_at(entry.conversation, Seq::ZERO);
+                open.add_cursor(subscription, cursor, false);
+            }
+
+            if open.find_cursor(subscription.id).is_some_and(|open| open.cursor.head >= entry.after) {
+                self.raise_head(&entry, subscription, now);
+            } else {
+                needs_log |= self.delay_of_entry(&entry, subscription) == Some(Millis::ZERO);
+            }
+        }
+        needs_log
+    }
+
+    /// `stored` must have the rows of all subscriptions for which `has_cursor` was false.
+    pub(super) fn add_log_entry(
+        &mut self,
+        entry: &LogEntry,
+        subscriptions: &[Arc<Subscription>],
+        stored: &mut StoredCursors,
+        now: Timestamp,
+    ) {
+        self.change_conversation(entry.conversation).pushed.add_log_entry(entry);
+
+        for subscription in subscriptions {
+            let open = self.conversations.entry(entry.conversation).or_default();
+            if open.find_cursor(subscription.id).is_none() {
+                let row = stored.remove(&(entry.conversation, subscription.profile.name.clone()));
+                let has_row = row.is_some();
+                let finished = SubscriberCursor::finished_at(entry.conversation, entry.after);
+                // A row may be ahead of the position, with events that a failover has taken back.
+                let cursor = row.map_or(finished, |row| SubscriberCursor {
+                    seq: row.seq.min(entry.after),
+                    head: entry.after,
+                    ..row
+                });
+                open.add_cursor(subscription, cursor, has_row);
+            }
+            self.raise_head(entry, subscription, now);
+        }
+    }
+
+    fn change_conversation(&mut self, id: ConversationId) -> &mut OpenConversation {
+        self.changed.insert(id);
+        let open = self.conversations.entry(id).or_default();
+        open.changed_at_read = self.log_reads;
+        open
+    }
+
+    fn raise_head(&mut self, entry: &LogEntry, subscription: &Subscription, now: Timestamp) {
+        let due_at = self.delay_of_entry(entry, subscription).map(|delay| now + delay);
+        let Some(conversation) = self.conversations.get_mut(&entry.conversation) else { return };
+        let mut cursors = conversation.cursors.iter_mut();
+        let Some(open) = cursors.find(|open| open.subscription.id == subscription.id) else { return };
+        if open.cursor.head >= entry.head {
+            return;
+        }
+
+        conversation.is_live = entry.kind != CommitKind::Change;
+        open.raise_head(entry.head, due_at);
+        if due_at == Some(now) && open.cursor.attempts == 0 {
+            self.calls.start_if_due(open, &conversation.pushed, now);
+        }
+    }
+
+    /// `None` if the subscriber does not want these events.
+    fn delay_of_entry(&self, entry: &LogEntry, subscription: &Subscription) -> Option<Millis> {
+        let chats = self.conversations.len() as u64;
+        let grow = |delay: Millis, per_chat| delay.max(Millis::new(chats * per_chat).min(LONGEST_DELAY));
+        let is_without_email = || {
+            let open = self.conversations.get(&entry.conversation);
+            open.and_then(|open| open.pushed.latest_summary()).is_some_and(|s| !s.may_concern_email())
+        };
+
+        match (subscription.profile.pace, entry.kind) {
+            (Pace::Prompt, _) | (_, CommitKind::Change) => Some(Millis::ZERO),
+            (Pace::WhenQuiet, _) => {
+                Some(grow(SHORTEST_QUIET_DELAY.min(self.plain_message_delay), QUIET_DELAY_PER_CHAT))
+            }
+            (_, CommitKind::LiveChange) => Some(Millis::ZERO),
+            (Pace::OnChange, _) => None,
+            (Pace::ForEmail, _) if is_without_email() => None,
+            (Pace::ForEmail, _) => Some(self.plain_message_delay),
+            (Pace::ForLists, _) => Some(grow(self.plain_message_delay, LIST_DELAY_PER_CHAT)),
+        }
+    }
+
+    pub(super) fn take_planned_calls(&mut self) -> Vec<PlannedCall> {
+        std::mem::take(&mut self.calls.planned)
+    }
+
+    /// Without a result, the call has not run or was aborted, and its cursor stays due.
+    pub(super) fn finish_call(
+        &mut self,
+        conversation: ConversationId,
+        id: SubscriptionId,
+        result: Option<CallResult>,
+        now: Timestamp,
+    ) {
+        self.calls.count_ended_call(id);
+        self.change_conversation(conversation);
+        let Some(conversation) = self.conversations.get_mut(&conversation) else { return };
+        let mut cursors = conversation.cursors.iter_mut();
+        let Some(open) = cursors.find(|open| open.subscription.id == id) else { return };
+        let news_due_at = open.news_due_at.take();
+        open.is_running = false;
+        open.is_changed = true;
+        let Some(CallResult { mut cursor, keeps_due_time, read_summary }) = result else { return };
+
+        if let Some((summary, head)) = read_summary {
+            conversation.pushed.add_read_summary(summary, head);
+        }
+        let news_due_at = news_due_at.filter(|_| open.cursor.head > cursor.head && !keeps_due_time);
+        let has_moved = cursor.seq != open.cursor.seq;
+        cursor.head = cursor.head.max(open.cursor.head);
+        cursor.due_at = earliest(cursor.due_at, news_due_at);
+        open.cursor = cursor;
+
+        // Otherwise it waits for the table, so that a subscriber that is busy is not called in a loop.
+        if (has_moved && !keeps_due_time) || news_due_at.is_some() {
+            self.calls.start_if_due(open, &conversation.pushed, now);
+        }
+    }
+
+    /// The cursors whose rows must be written or removed. `mark_saved` must follow a success.
+    pub(super) fn begin_save(&mut self) -> Vec<(CursorKey<'_>, &SubscriberCursor)> {
+        for id in &self.changed {
+            let cursors = self.conversations.get_mut(id).into_iter().flat_map(|c| &mut c.cursors);
+            cursors.for_each(|open| open.may_have_row |= open.cursor.is_waiting());
+        }
+
+        let changed = self.changed.iter().filter_map(|id| self.conversations.get(id));
+        let unsaved = changed.flat_map(|open| &open.cursors).filter(|open| open.is_unsaved());
+        unsaved.map(|open| (open.subscription.cursor_key(open.cursor.conversation), &open.cursor)).collect()
+    }
+
+    pub(super) fn mark_saved(&mut self) {
+        for id in std::mem::take(&mut self.changed) {
+            let Some(conversation) = self.conversations.get_mut(&id) else { continue };
+            conversation.pushed.forget_events();
+            for open in &mut conversation.cursors {
+                open.is_changed = false;
+                open.may_have_row = open.cursor.is_waiting();
+                if !open.may_have_row {
+                    open.cursor.revision = 0;
+                }
+            }
+        }
+    }
+
+    /// Call it after the entries of a read that has reached the end of the log.
+    pub(super) fn count_log_read(&mut self) {
+        self.log_reads += 1;
+        let is_full = self.conversations.len() > MAX_CONVERSATIONS;
+        if !is_full && !self.log_reads.is_multiple_of(READS_BETWEEN_SWEEPS) {
+            return;
+        }
+
+        // A conversation stays until the log has confirmed its last push, or that would come again.
+        self.conversations.retain(|id, open| {
+            let idle_reads = match open.is_live {
+                _ if is_full => 1,
+                true => IDLE_READS_OF_LIVE_CHAT,
+                false => IDLE_READS_OF_OTHERS,
+            };
+            self.log_reads < open.changed_at_read + idle_reads
+                || self.changed.contains(id)
+                || open.cursors.iter().any(|open| open.is_running)
+        });
+    }
+
+    /// Their calls must have ended, and their cursors must be saved.
+    pub(super) fn remove_shards(&mut self, shards: &BTreeSet<ShardId>) {
+        self.conversations.retain(|_, open| {
+            open.cursors.retain(|open| !shards.contains(&open.shard));
+            !open.cursors.is_empty()
+        });
+    }
+
+    pub(super) fn note_due_rows(&mut self, subscription: &Arc<Subscription>) {
+        self.calls.backlogs.insert(subscription.id, subscription.clone());
+    }
+
+    /// The subscribers that have due rows and room for them, each with the number of rows to read.
+    /// The rows of running calls are due too, so that number includes them.
+    pub(super) fn list_backlogs_with_room(&self) -> Vec<(Arc<Subscription>, usize)> {
+        let with_room = self.calls.backlogs.values().filter_map(|subscription| {
+            let running = self.calls.count_running(subscription);
+            let has_room = running <= subscription.profile.max_concurrency + MAX_WAITING_CALLS / 4;
+            has_room.then(|| (subscription.clone(), running + MAX_WAITING_CALLS))
+        });
+        with_room.collect()
+    }
+
+    /// All cursors must be saved. `has_more` tells whether further rows may be due.
+    pub(super) fn add_due_rows(
+        &mut self,
+        subscription: &Arc<Subscription>,
+        rows: Vec<SubscriberCursor>,
+        mut has_more: bool,
+    ) {
+        for row in rows {
+            let id = row.conversation;
+            if self.change_conversation(id).find_cursor(subscription.id).is_none() {
+                self.change_conversation(id).add_cursor(subscription, row.clone(), true);
+            }
+
+            let Some(conversation) = self.conversations.get_mut(&id) else { continue };
+            let mut cursors = conversation.cursors.iter_mut();
+            let Some(open) = cursors.find(|open| open.subscription.id == subscription.id) else {
+                continue;
+            };
+            if open.is_running {
+                // The row must be read again after the call, because it has an order.
+                has_more |= row.revision != open.cursor.revision;
+            } else {
+                open.cursor = open.cursor.merged_with_row(row);
+                open.may_have_row = true;
+                self.calls.start_call(open, &conversation.pushed);
+            }
+        }
+
+        if !has_more || subscription.is_removed() {
+            self.calls.backlogs.remove(&subscription.id);
+        }
+    }
+}
+
+fn earliest(one: Option<Timestamp>, other: Option<Timestamp>) -> Option<Timestamp> {
+    one.into_iter().chain(other).min()
+}

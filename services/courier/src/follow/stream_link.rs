@@ -1,0 +1,58 @@
+//! The part of the stream's reader that other tasks use. It outlasts a restart of the reader.
+
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::api::courier::PushedCommit;
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, BTreeSet};
+use tokio::sync::{Notify, watch};
+
+/// Further pushes are dropped, and the reader finds them in the log.
+const MAX_WAITING_COMMITS: usize = 8_192;
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct StreamStatus {
+    /// The shards on whose cursors the reader works.
+    pub(super) shards: BTreeSet<ShardId>,
+    /// Counts the rounds that have stored all cursors.
+    pub(super) saves: u64,
+    /// The last time at which the reader was up to date, or had no shards.
+    pub(super) current_at: Timestamp,
+    /// Since when the oldest running call of each kind of subscriber has been due.
+    pub(super) oldest_due: BTreeMap<&'static str, Timestamp>,
+}
+
+pub(super) struct StreamLink {
+    commits: Mutex<Vec<PushedCommit>>,
+    has_commits: Notify,
+    pub(super) ownership_change: Notify,
+    pub(super) status: watch::Sender<StreamStatus>,
+}
+
+impl StreamLink {
+    pub(super) fn new(now: Timestamp) -> Self {
+        let (commits, has_commits, ownership_change) = Default::default();
+        let status = watch::Sender::new(StreamStatus { current_at: now, ..Default::default() });
+        Self { commits, has_commits, ownership_change, status }
+    }
+
+    pub(super) fn queue_commits(&self, commits: Vec<PushedCommit>) {
+        let mut waiting = self.commits.lock();
+        let room = MAX_WAITING_COMMITS.saturating_sub(waiting.len());
+        waiting.extend(commits.into_iter().take(room));
+        self.has_commits.notify_one();
+    }
+
+    pub(super) async fn wait_for_commits(&self) {
+        self.has_commits.notified().await;
+    }
+
+    pub(super) fn take_commits(&self) -> Vec<PushedCommit> {
+        std::mem::take(&mut *self.commits.lock())
+    }
+
+    pub(super) async fn wait_for_status(&self, is_reached: impl FnMut(&StreamStatus) -> bool) {
+        // The channel cannot close, because this is its sender.
+        let _ = self.status.subscribe().wait_for(is_reached).await;
+    }
+}

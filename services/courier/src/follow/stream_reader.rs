@@ -1,0 +1,445 @@
+//! The one task of a courier that follows the stream. It passes pushes and ended calls to
+//! `OpenCursors`, and runs a round about once a second:
+//!
+//! 1. It reads the log to its end, and so learns of the commits whose push was lost.
+//! 2. It stores its position, together with the cursors that still wait.
+//! 3. It reads the rows that have become due.
+//!
+//! The steps never overlap with each other or with a push, so a saved state is always a whole one.
+//! Whenever its memory may be wrong, the reader forgets it and starts again from what is stored, just
+//! as another courier would after a crash.
+
+use super::call::SubscriberCaller;
+use super::call_tasks::CallTasks;
+use super::open_cursors::OpenCursors;
+use super::pauses::FailureStreak;
+use super::scans::{LATE_COMMIT_MARGIN, rewind_site};
+use super::site_catalog::SiteCatalog;
+use super::stream_link::StreamLink;
+use super::subscription::Subscription;
+use crate::CourierContext;
+use crate::cursors::positions::{ShardClaim, StreamPosition};
+use crate::cursors::store::ROWS_PER_STEP;
+use frontdesk_core::cluster::commit_log::{CommitKind, LogCoverage, LogEntry, MergedEntries};
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_rpc::{ApiError, ShardOwnership};
+use frontdesk_telemetry::WorkCause;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until, timeout};
+
+const ROUND_INTERVAL: Duration = Duration::from_secs(1);
+/// After a gap in the pushes, and while a subscriber could take more of its due rows.
+const SHORT_INTERVAL: Duration = Duration::from_millis(100);
+const LONGEST_PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(2);
+/// A shard must be released within some seconds. Without this read, some events are repeated.
+const LAST_READ_TIME: Duration = Duration::from_secs(1);
+/// An idle courier stores its position this often, because a scan would begin at its time.
+const IDLE_SAVE_INTERVAL: Millis = Millis::from_secs(60);
+/// Each search for due rows overlaps the last one, because another process may have made a row due
+/// by its own clock. The complete search finds what that has missed.
+const DUE_SEARCH_OVERLAP: Millis = Millis::from_secs(3);
+const COMPLETE_DUE_SEARCH_INTERVAL: Duration = Duration::from_secs(60);
+
+#[derive(Clone)]
+pub(super) struct StreamDeps {
+    pub(super) context: CourierContext,
+    pub(super) sites: Arc<SiteCatalog>,
+    pub(super) link: Arc<StreamLink>,
+    pub(super) caller: Arc<SubscriberCaller>,
+    pub(super) owned_shards: ShardOwnership,
+}
+
+enum RoundError {
+    /// The next round tries again.
+    Failed(ApiError),
+    /// The reader must start again from what is stored.
+    Outdated(ApiError),
+}
+
+impl From<ApiError> for RoundError {
+    fn from(error: ApiError) -> Self {
+        Self::Failed(error)
+    }
+}
+
+impl From<DeskStoreError> for RoundError {
+    fn from(error: DeskStoreError) -> Self {
+        match error {
+            DeskStoreError::Missing("claim") => {
+                Self::Outdated(ApiError::unavailable("the stored position has changed its owner"))
+            }
+            error => Self::Failed(error.into()),
+        }
+    }
+}
+
+struct ClaimedShards {
+    shards: BTreeSet<ShardId>,
+    claim: ShardClaim,
+    /// All entries up to here are in `OpenCursors`.
+    position: StreamPosition,
+    saved_position: Option<StreamPosition>,
+}
+
+struct LogRead {
+    /// `None` if the position lies outside the log.
+    entries: Option<Vec<LogEntry>>,
+    end: StreamPosition,
+}
+
+struct StreamReader {
+    deps: StreamDeps,
+    cursors: OpenCursors,
+    calls: CallTasks,
+    claimed: Option<ClaimedShards>,
+    /// See `LogPage::database_run`.
+    database_run: Option<u64>,
+    searched_due_until: Timestamp,
+    next_complete_search: Instant,
+}
+
+/// Never returns.
+pub(super) async fn follow_stream(deps: StreamDeps) {
+    let mut reader = StreamReader::new(deps.clone());
+    let mut failures = FailureStreak::default();
+    loop {
+        let started = Instant::now();
+        let pause = match WorkCause::Periodic.apply_to(reader.run_round()).await {
+            Ok(()) => None,
+            Err(RoundError::Failed(error)) => Some(failures.record_failure("stream", &error)),
+            Err(RoundError::Outdated(error)) => {
+                reader.calls.stop_calls(&ShardId::all().collect(), &mut reader.cursors).await;
+                reader = StreamReader::new(deps.clone());
+                Some(failures.record_failure("stream", &error))
+            }
+        };
+
+        if let Some(pause) = pause {
+            let next_round = Instant::now() + pause.min(LONGEST_PAUSE_AFTER_FAILURE);
+            reader.work_until_round(next_round, next_round).await;
+        } else {
+            failures.reset();
+            reader.work_until_round(Instant::now() + SHORT_INTERVAL, started + ROUND_INTERVAL).await;
+        }
+    }
+}
+
+impl StreamReader {
+    fn new(deps: StreamDeps) -> Self {
+        deps.link.status.send_modify(|status| status.shards.clear());
+        Self {
+            cursors: OpenCursors::new(deps.context.settings.check_interval().into()),
+            calls: CallTasks::new(deps.caller.clone()),
+            deps,
+            claimed: None,
+            database_run: None,
+            searched_due_until: Timestamp::ZERO,
+            next_complete_search: Instant::now(),
+        }
+    }
+
+    /// Handles pushes and ended calls. Returns at `latest`, or from `earliest` on if a round would
+    /// let a subscriber go on.
+    async fn work_until_round(&mut self, earliest: Instant, latest: Instant) {
+        let link = self.deps.link.clone();
+        let mut needs_log = false;
+        loop {
+            self.calls.start_planned_calls(&mut self.cursors);
+            let is_urgent = needs_log || !self.cursors.list_backlogs_with_room().is_empty();
+            tokio::select! {
+                biased;
+                () = link.ownership_change.notified() => return,
+                () = sleep_until(if is_urgent { earliest } else { latest.max(earliest) }) => return,
+                () = link.wait_for_commits() => needs_log |= self.add_pushed_commits(),
+                Some(ended) = self.calls.wait_for_ended_call() => {
+                    self.calls.record_ended_calls(ended, &mut self.cursors).await;
+                }
+            }
+        }
+    }
+
+    /// Returns whether a subscriber waits for the log.
+    fn add_pushed_commits(&mut self) -> bool {
+        let commits = self.deps.link.take_commits();
+        let Some(claimed) = &self.claimed else { return false };
+        let now = self.deps.context.clock.now();
+
+        let mut needs_log = false;
+        for commit in commits {
+            let subscriptions = self.list_subscriptions(&commit.entry, &claimed.shards);
+            if !subscriptions.is_empty() {
+                needs_log |= self.cursors.add_pushed_commit(commit, &subscriptions, now);
+            }
+        }
+        needs_log
+    }
+
+    /// The subscribers whose cursor in this conversation belongs to one of the shards.
+    fn list_subscriptions(
+        &self,
+        entry: &LogEntry,
+        shards: &BTreeSet<ShardId>,
+    ) -> Vec<Arc<Subscription>> {
+        let Some(site) = self.deps.sites.find_site(&entry.site) else { return Vec::new() };
+        let all = site.subscriptions.iter();
+        all.filter(|one| shards.contains(&one.shard_of_cursor(entry.conversation))).cloned().collect()
+    }
+
+    fn list_owned_shards(&self) -> BTreeSet<ShardId> {
+        ShardId::all().filter(|shard| self.deps.owned_shards.owns_shard(*shard)).collect()
+    }
+
+    async fn run_round(&mut self) -> Result<(), RoundError> {
+        let owned = self.list_owned_shards();
+        if self.claimed.as_ref().map_or(!owned.is_empty(), |claimed| claimed.shards != owned) {
+            self.release_other_shards(&owned).await?;
+            // Memory is saved, and would be of no use without its claim.
+            let outdated = |(RoundError::Failed(e) | RoundError::Outdated(e))| RoundError::Outdated(e);
+            self.claim_shards(owned).await.map_err(outdated)?;
+        }
+
+        // Timers and retries go on while the log cannot be read.
+        let read = match self.follow_log().await {
+            Err(error @ RoundError::Outdated(_)) => return Err(error),
+            read => read,
+        };
+        self.save_progress().await?;
+        self.start_due_rows().await?;
+
+        let now = self.deps.context.clock.now();
+        self.deps.link.status.send_modify(|status| {
+            status.saves += 1;
+            status.oldest_due = self.calls.list_oldest_due_times();
+            if read.is_ok() {
+                status.current_at = now;
+            }
+        });
+        read
+    }
+
+    async fn release_other_shards(&mut self, owned: &BTreeSet<ShardId>) -> Result<(), RoundError> {
+        let Some(claimed) = &self.claimed else { return Ok(()) };
+        let released = &claimed.shards - owned;
+        self.calls.stop_calls(&released, &mut self.cursors).await;
+
+        // The position must pass the pushes that were handled, or the next owner would repeat them.
+        let read = timeout(LAST_READ_TIME, self.follow_log()).await;
+        if let Ok(Err(error @ RoundError::Outdated(_))) = read {
+            return Err(error);
+        }
+        self.calls.stop_calls(&released, &mut self.cursors).await;
+
+        self.save_progress().await?;
+        self.cursors.remove_shards(&released);
+        Ok(())
+    }
+
+    async fn claim_shards(&mut self, shards: BTreeSet<ShardId>) -> Result<(), RoundError> {
+        let previous = self.claimed.take().map(|claimed| claimed.claim);
+        if shards.is_empty() {
+            self.deps.link.status.send_modify(|status| status.shards.clear());
+            return Ok(());
+        }
+
+        // The next owner of a released shard closes the previous claim, so it must wait until now.
+        let (claim, groups) = self.deps.context.store.claim_shards(&shards, previous).await?;
+        self.deps.link.status.send_modify(|status| status.shards.clone_from(&shards));
+        if previous.is_none() {
+            // Any site may have due rows.
+            self.deps.sites.refresh_sites(None).await?;
+        }
+
+        // The end of the first read is the earliest, so all groups have reached it.
+        let mut position = None;
+        for (group, stored) in groups {
+            let LogRead { entries, end } = self.read_log(&stored).await?;
+            match entries {
+                Some(entries) => self.add_log_entries(&entries, &group, &stored).await?,
+                None => self.scan_instead_of_log(&group, stored.read_at).await?,
+            }
+            position.get_or_insert(end);
+        }
+
+        let position = position.unwrap_or_default();
+        self.claimed = Some(ClaimedShards { shards, claim, position, saved_position: None });
+        self.next_complete_search = Instant::now();
+        Ok(())
+    }
+
+    /// No new event is handled meanwhile, because it would overtake those that the scan finds.
+    async fn scan_instead_of_log(
+        &self,
+        shards: &BTreeSet<ShardId>,
+        read_at: Timestamp,
+    ) -> Result<(), RoundError> {
+        let StreamDeps { context, sites, .. } = &self.deps;
+        let from = read_at.min(context.clock.now()) - LATE_COMMIT_MARGIN;
+        self.refresh_sites(None, from).await?;
+
+        let mut conversations = 0;
+        for site in sites.list_sites() {
+            if !shards.is_subset(&self.list_owned_shards()) {
+                return Err(ApiError::OwnedByOtherNode.into());
+            }
+            conversations += rewind_site(context, &site, shards, from).await?;
+        }
+
+        tracing::info!(
+            event = "courier.position_outside_log",
+            conversations,
+            "the commit log no longer has the stored position, repeating the events since its time"
+        );
+        Ok(())
+    }
+
+    async fn follow_log(&mut self) -> Result<(), RoundError> {
+        let Some(claimed) = &self.claimed else { return Ok(()) };
+        let shards = claimed.shards.clone();
+        let position = claimed.position.clone();
+
+        let LogRead { entries, end } = self.read_log(&position).await?;
+        let outside = || RoundError::Outdated(ApiError::unavailable("the position has left the log"));
+        let mut entries = entries.ok_or_else(outside)?;
+        // The pushes that have arrived meanwhile save reads of the journal.
+        self.add_pushed_commits();
+        self.add_log_entries(&entries, &shards, &position).await?;
+        self.cursors.count_log_read();
+        if let Some(claimed) = &mut self.claimed {
+            claimed.position = end;
+        }
+
+        entries.retain(|entry| {
+            entry.kind == CommitKind::PlainMessages
+                && shards.contains(&ShardId::of_conversation(entry.conversation))
+        });
+        self.deps.sites.jobs.iter().for_each(|job| job.observe_plain_messages(&entries));
+        Ok(())
+    }
+
+    /// Only all pages together have the first new event of each conversation.
+    async fn read_log(&mut self, position: &StreamPosition) -> Result<LogRead, RoundError> {
+        let context = &self.deps.context;
+        let mut end = StreamPosition { log: position.log.clone(), read_at: context.clock.now() };
+        let mut merged = MergedEntries::default();
+        loop {
+            let page = context.sessions.read_commit_log(&end.log).await?;
+            if *self.database_run.get_or_insert(page.database_run) != page.database_run {
+                return Err(RoundError::Outdated(ApiError::unavailable("the journal has restarted")));
+            }
+
+            end.log = page.end;
+            page.entries.into_iter().for_each(|entry| merged.add_entry(entry));
+            match page.coverage {
+                LogCoverage::HasMore => {}
+                LogCoverage::ReachesEnd => {
+                    return Ok(LogRead { entries: Some(merged.into_entries()), end });
+                }
+                LogCoverage::Outside => return Ok(LogRead { entries: None, end }),
+            }
+        }
+    }
+
+    /// The entries follow `position`. Adding them again is harmless.
+    async fn add_log_entries(
+        &mut self,
+        entries: &[LogEntry],
+        shards: &BTreeSet<ShardId>,
+        position: &StreamPosition,
+    ) -> Result<(), RoundError> {
+        if entries.is_empty() {
+            return Ok(());
+        }
+
+        // A subscriber that was added before one of these commits must get its events.
+        let sites = BTreeSet::from_iter(entries.iter().map(|entry| entry.site.clone()));
+        self.refresh_sites(Some(&sites), position.read_at - LATE_COMMIT_MARGIN).await?;
+
+        let subscribed =
+            Vec::from_iter(entries.iter().map(|entry| (entry, self.list_subscriptions(entry, shards))));
+        let mut missing = Vec::new();
+        for (LogEntry { conversation, .. }, subscriptions) in &subscribed {
+            let new = subscriptions.iter().filter(|one| !self.cursors.has_cursor(*conversation, one.id));
+            missing.extend(new.map(|one| one.cursor_key(*conversation)));
+        }
+        let mut stored = self.deps.context.store.find_cursors(&missing).await?;
+
+        let now = self.deps.context.clock.now();
+        for (entry, subscriptions) in subscribed.iter().filter(|(_, all)| !all.is_empty()) {
+            self.cursors.add_log_entry(entry, subscriptions, &mut stored, now);
+        }
+        Ok(())
+    }
+
+    /// The position passes the events of a site that cannot be read, so that site gets a replay.
+    async fn refresh_sites(
+        &self,
+        only: Option<&BTreeSet<SiteId>>,
+        passed_from: Timestamp,
+    ) -> Result<(), RoundError> {
+        for site in self.deps.sites.refresh_sites(only).await? {
+            match self.deps.context.store.start_replay(&site, None, passed_from).await {
+                Ok(()) | Err(DeskStoreError::Missing(_)) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Ok(())
+    }
+
+    async fn save_progress(&mut self) -> Result<(), RoundError> {
+        let Some(claimed) = &mut self.claimed else { return Ok(()) };
+        let store = &self.deps.context.store;
+        let position = &claimed.position;
+        let is_position_saved = claimed.saved_position.as_ref().is_some_and(|saved| {
+            saved.log == position.log && position.read_at.since(saved.read_at) < IDLE_SAVE_INTERVAL
+        });
+
+        let mut unsaved = self.cursors.begin_save();
+        if !(is_position_saved && unsaved.is_empty()) {
+            // The position goes last, because it must not pass work whose row is missing.
+            while unsaved.len() > ROWS_PER_STEP {
+                let step = unsaved.split_off(unsaved.len() - ROWS_PER_STEP);
+                store.save_progress(&mut claimed.claim, None, step).await?;
+            }
+            store.save_progress(&mut claimed.claim, Some(position), unsaved).await?;
+            claimed.saved_position = Some(position.clone());
+        }
+
+        self.cursors.mark_saved();
+        Ok(())
+    }
+
+    async fn start_due_rows(&mut self) -> Result<(), RoundError> {
+        let Some(claimed) = &self.claimed else { return Ok(()) };
+        let StreamDeps { context, sites, .. } = &self.deps;
+        let now = context.clock.now();
+        let is_complete = Instant::now() >= self.next_complete_search;
+        let searched_until = if is_complete { Timestamp::ZERO } else { self.searched_due_until };
+
+        let from = searched_until.min(now) - DUE_SEARCH_OVERLAP;
+        for (site, name) in context.store.list_due_subscribers(from, now).await? {
+            let site = sites.find_site(&site);
+            if let Some(subscription) = site.as_ref().and_then(|site| site.find_subscription(&name)) {
+                self.cursors.note_due_rows(subscription);
+            }
+        }
+        self.searched_due_until = now;
+        if is_complete {
+            self.next_complete_search = Instant::now() + COMPLETE_DUE_SEARCH_INTERVAL;
+        }
+
+        for (subscription, limit) in self.cursors.list_backlogs_with_room() {
+            let Subscription { site, profile, .. } = &*subscription;
+            let shards = Some(&claimed.shards);
+            let due = context.store.list_due_cursors(site, &profile.name, shards, now, limit as u32);
+            let rows = due.await?;
+            let has_more = rows.len() >= limit;
+            self.cursors.add_due_rows(&subscription, rows, has_more);
+        }
+        Ok(())
+    }
+}
