@@ -80,7 +80,7 @@ helm.sh/chart: {{ printf "%s-%s" (index . 0).Chart.Name (index . 0).Chart.Versio
 
 {{/* Whether a role speaks to an engine: (list "gateway" "redis"). */}}
 {{- define "frontdesk.usesEngine" -}}
-{{- $roles := dict "postgres" (list "sessions" "desk" "courier" "gateway" "load") "redis" (list "sessions" "routing" "gateway") -}}
+{{- $roles := dict "postgres" (list "sessions" "desk" "courier" "gateway" "load") "redis" (list "sessions" "routing" "courier" "gateway") -}}
 {{- if has (index . 0) (index $roles (index . 1)) }}yes{{ end -}}
 {{- end }}
 

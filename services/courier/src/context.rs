@@ -5,12 +5,14 @@ use crate::cursors::Cursors;
 use crate::list_signals::ListSignals;
 use crate::settings::CourierSettings;
 use crate::store::CourierStore;
+use bytes::Bytes;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::principal::UserRole;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::assistant::Assistant;
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_desk_rpc::visitor_data::VisitorData;
+use frontdesk_desk_rpc::written_rows::InboxNotices;
 use frontdesk_desk_store::attachments::AttachmentStore;
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_rpc::api::presence::Presence;
@@ -19,12 +21,18 @@ use frontdesk_rpc::{ApiError, ShardOwnership};
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 
+/// Sends an encoded `DeliveryBatch` to every gateway. It never blocks.
+pub type PublishToGatewaysFn = Arc<dyn Fn(Bytes) + Send + Sync>;
+
 pub struct CourierDeps {
     pub sessions: Arc<dyn Sessions>,
     pub presence: Arc<dyn Presence>,
     pub desk: Arc<dyn Desk>,
     pub visitor_data: Arc<dyn VisitorData>,
     pub assistant: Arc<dyn Assistant>,
+    /// Reaches the courier that owns a site. `None` on one machine, where that is this one.
+    pub inbox_notices: Option<Arc<dyn InboxNotices>>,
+    pub publish_to_gateways: PublishToGatewaysFn,
     /// The desk's database, which also has the courier's tables.
     pub store: DeskDatabase,
     pub files: Arc<dyn AttachmentStore>,
@@ -46,6 +54,8 @@ pub(crate) struct CourierContext {
     pub(crate) budgets: Arc<CourierBudgets>,
     pub(crate) cursors: Cursors,
     pub(crate) list_signals: Arc<ListSignals>,
+    pub(crate) inbox_notices: Arc<dyn InboxNotices>,
+    pub(crate) publish_to_gateways: PublishToGatewaysFn,
 }
 
 impl CourierContext {
@@ -53,6 +63,8 @@ impl CourierContext {
         let CourierDeps { sessions, presence, desk, assistant, store, files, clock, .. } = deps;
         let store = CourierStore::from(store);
         let cursors = Cursors::new(store.clone(), clock.clone());
+        let list_signals = Arc::new(ListSignals::default());
+        let own_notices: Arc<dyn InboxNotices> = list_signals.clone();
         Self {
             sessions,
             presence,
@@ -65,7 +77,9 @@ impl CourierContext {
             budgets: Arc::new(CourierBudgets::new(&settings.limits)),
             settings: Arc::new(settings),
             cursors,
-            list_signals: Arc::default(),
+            list_signals,
+            inbox_notices: deps.inbox_notices.unwrap_or(own_notices),
+            publish_to_gateways: deps.publish_to_gateways,
         }
     }
 

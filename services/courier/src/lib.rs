@@ -38,7 +38,7 @@ mod websites;
 
 pub use channels::{decrypt_channel_values, fuzz_channel_request, list_channel_kinds};
 pub(crate) use context::CourierContext;
-pub use context::CourierDeps;
+pub use context::{CourierDeps, PublishToGatewaysFn};
 pub use email::incoming::{examine_mailbox, fuzz_incoming_email};
 pub use email::outgoing::check_smtp_server;
 pub use service::{RunningCourier, start_courier};

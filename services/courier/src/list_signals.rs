@@ -1,6 +1,9 @@
-//! Tells a site's task in this process that rows of its lists have been written.
+//! Tells a site's task in this process that a courier has written rows of its inbox.
 
 use frontdesk_core::ids::SiteId;
+use frontdesk_desk_rpc::written_rows::InboxNotices;
+use frontdesk_macros::async_impl;
+use frontdesk_rpc::ApiError;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
@@ -16,10 +19,15 @@ impl ListSignals {
         self.0.lock().insert(site.clone(), Arc::downgrade(&signal));
         signal
     }
+}
 
-    pub(crate) fn signal_written_rows(&self, site: &SiteId) {
+#[async_impl]
+impl InboxNotices for ListSignals {
+    /// A task that has not started yet needs no signal, because it begins by reading all rows.
+    async fn notice_inbox_rows(&self, site: &SiteId) -> Result<(), ApiError> {
         if let Some(signal) = self.0.lock().get(site).and_then(Weak::upgrade) {
             signal.notify_one();
         }
+        Ok(())
     }
 }

@@ -73,6 +73,7 @@ pub fn start_courier(
         notices,
         webhooks,
         pushes,
+        inbox: context.list_signals.clone(),
         trials: Arc::new(TrialService(context)),
         search,
         websites,

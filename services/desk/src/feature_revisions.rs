@@ -1,10 +1,11 @@
 //! The revisions by which a feature makes all open workspaces of a site load its data again.
-//! `inbox` reads them, and pushes them with the changes of the lists.
+//! The change feed tells the gateways of a new one, and they push it with the changes of the lists.
 
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_rpc::list_requests::VIEWS_FEATURE;
 use frontdesk_desk_store::desk::Statement;
 use frontdesk_desk_store::sql;
+use frontdesk_runtime::changes::ChangeTopic;
 
 /// A method that does this often needs `BUDGET_BROADCASTS`.
 pub(crate) fn raise_feature_revision(site: &SiteId, feature: &str) -> Statement {
@@ -14,6 +15,7 @@ pub(crate) fn raise_feature_revision(site: &SiteId, feature: &str) -> Statement 
         site,
         feature
     )
+    .changing(site, ChangeTopic::Workspaces)
 }
 
 /// Makes the gateways load their workspaces' views and unread reviews again.

@@ -30,7 +30,9 @@ pub use deps::{AttachmentBlobs, FileChunks, GatewayDeps, ReadinessCheck};
 pub use identity::jwt_signatures::encode_jwt;
 pub use identity::oidc::check_oidc_provider;
 pub use identity::tokens::{TokenKeyError, check_token_keys};
-pub use live::delivery::direct_delivery::{DirectDeliveryFallbackBus, count_presence_rejoins};
+pub use live::delivery::direct_delivery::{
+    DirectDeliveryFallbackBus, PUBLISHER_ROLES, count_presence_rejoins,
+};
 pub use live::open_connections::connection_inspector::{
     ConnectionInspector, ConnectionStateStatistics, SlowReader,
 };

@@ -52,6 +52,6 @@ impl ProcessRole {
     }
 
     pub(crate) fn uses_redis(self) -> bool {
-        matches!(self, Self::Sessions | Self::Routing | Self::Gateway | Self::Node)
+        matches!(self, Self::Sessions | Self::Routing | Self::Courier | Self::Gateway | Self::Node)
     }
 }

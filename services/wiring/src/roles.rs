@@ -8,6 +8,7 @@ use frontdesk_core::ids::Epoch;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_courier::{
     COURIER_SCHEMAS, COURIER_TABLES, CourierDeps, CourierSettings, CourierStartError,
+    PublishToGatewaysFn,
 };
 use frontdesk_desk::{ConnectedDesk, DESK_SCHEMAS, DeskDeps, StandaloneDesk};
 use frontdesk_desk_rpc::assistant::Assistant;
@@ -175,12 +176,15 @@ impl Wiring {
         store: DeskDatabase,
         files: Arc<dyn AttachmentStore>,
     ) -> Result<(), CourierStartError> {
+        let inbox_notices = self.peers.cluster.is_some().then(|| self.peers.courier().inbox);
         let deps = CourierDeps {
             sessions: self.peers.sessions(),
             presence: self.peers.presence(),
             desk: self.peers.desk(),
             visitor_data: self.peers.visitor_data(),
             assistant: self.peers.assistant(),
+            inbox_notices,
+            publish_to_gateways: self.publisher_to_all_gateways(),
             store,
             files,
             clock: self.clock.clone(),
@@ -193,6 +197,25 @@ impl Wiring {
         self.serve(|services| serve_courier(services, courier.calls()));
         self.on_stop(courier.stop());
         Ok(())
+    }
+
+    /// A gateway notices a batch that the bus rejects, so the outcomes are of no use here.
+    fn publisher_to_all_gateways(&self) -> PublishToGatewaysFn {
+        let bus = self.bus.clone();
+        let Some(cluster) = &self.peers.cluster else {
+            let own_gateway = self.node.clone();
+            return Arc::new(move |batch| {
+                bus.publish_to_gateway(&own_gateway, batch);
+            });
+        };
+
+        let views = cluster.watch_cluster_view();
+        Arc::new(move |batch| {
+            let view = views.borrow().clone();
+            for gateway in view.nodes_with_role(NodeRole::Gateway) {
+                bus.publish_to_gateway(&gateway.id, batch.clone());
+            }
+        })
     }
 
     /// For `Gateway::start`. The caller owns the gateway, because it decides when clients may come

@@ -12,6 +12,7 @@ use frontdesk_bus::SendDirectlyFn;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_desk_rpc::change_polling::poll_change_log;
+use frontdesk_gateway::PUBLISHER_ROLES;
 use frontdesk_presence::PresenceService;
 use frontdesk_rpc::{
     ChannelPool, ClusterClient, ClusterSettings, DirectDeliverySender, LocalRoles, OwnServices,
@@ -78,7 +79,7 @@ impl Wiring {
     }
 
     /// Events reach the gateways through `broker`, and directly while it is unavailable. Call it
-    /// before the start of `sessions`, `routing` or a gateway.
+    /// before the start of `sessions`, `routing`, a courier or a gateway.
     pub fn connect_broker(
         &mut self,
         cluster: &Arc<ClusterClient>,
@@ -102,7 +103,7 @@ impl Wiring {
 
         // The batches for the own gateway are numbered too, because its queue may overflow.
         let numbered = Arc::new(NumberedBus::new(routes, self.node.clone()));
-        if cluster.has_role(NodeRole::Sessions) || cluster.has_role(NodeRole::Routing) {
+        if PUBLISHER_ROLES.into_iter().any(|role| cluster.has_role(role)) {
             self.tasks.spawn_job(number_repeat_job(numbered.clone(), cluster));
         }
         self.bus = numbered;

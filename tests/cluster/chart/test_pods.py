@@ -13,7 +13,7 @@ SECRETS_BY_ROLE = {
     "assistant": set(),
     "routing": {"FRONTDESK_REDIS__PASSWORD"},
     "desk": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_ENCRYPTION__SECRET"},
-    "courier": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_ENCRYPTION__SECRET"},
+    "courier": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_REDIS__PASSWORD", "FRONTDESK_ENCRYPTION__SECRET"},
     "gateway": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_REDIS__PASSWORD"},
 }
 #: The variables with secrets of the pods that create accounts.
@@ -176,7 +176,7 @@ class Pods(unittest.TestCase):
     @chart.in_every_case
     def test_database_certificates_are_mounted_where_needed(self, values, objects):
         settings = chart.read_settings(objects)
-        users = {"postgres": {"sessions", "desk", "courier", "gateway"}, "redis": {"sessions", "routing", "gateway"}}
+        users = {"postgres": {"sessions", "desk", "courier", "gateway"}, "redis": {"sessions", "routing", "courier", "gateway"}}
         for engine, roles in users.items():
             paths = [v for k, v in settings.get(engine, {}).items() if k in ("ca", "client_cert", "client_key")]
             mounted = {
@@ -243,7 +243,7 @@ class Pods(unittest.TestCase):
         urls = [{"url": f"postgresql://{host}/f", "existingSecret": {"name": ""}} for host in "ab"]
         for engine, places, roles in [
             ("postgres", urls, {"sessions", "desk", "courier", "gateway"}),
-            ("redis", [{"host": "a"}, {"host": "b"}], {"sessions", "routing", "gateway"}),
+            ("redis", [{"host": "a"}, {"host": "b"}], {"sessions", "routing", "courier", "gateway"}),
         ]:
             a, b = (chart.workloads_by_component(chart.render_objects(chart.minimal_values(**{engine: place}))) for place in places)
             self.assertEqual({role for role in chart.ROLES if a[role] != b[role]}, roles)

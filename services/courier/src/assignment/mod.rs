@@ -1,5 +1,6 @@
 //! Runs the rounds that assign and unassign conversations that are not live. It learns of changes
-//! from the rows of the lists. A round without a change must not use the database.
+//! from the rows of the lists. Any courier may write these, and then wakes the site's owner, unless
+//! the rows are only those of live chats. A round without a change must not use the database.
 
 use crate::CourierContext;
 use crate::follow::{CourierJob, FailureStreak};
@@ -22,8 +23,8 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 const MIN_ROUND_INTERVAL: Duration = Duration::from_secs(1);
 /// Only a round notices changes of agents and settings.
 const MAX_ROUND_INTERVAL: Duration = Duration::from_secs(4);
-/// A former owner of the site may write rows late, and gives no signal.
-const MAX_READ_INTERVAL: Duration = Duration::from_secs(5 * 60);
+/// The notice of the courier that has written a row may be lost.
+const MAX_READ_INTERVAL: Duration = Duration::from_secs(60);
 const ROUND_DEADLINE: Duration = Duration::from_secs(30);
 const SUMMARIES_PER_CALL: u32 = 100;
 const FLOOD_WORDS: &str =

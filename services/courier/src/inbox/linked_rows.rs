@@ -1,6 +1,7 @@
 //! Completes links, keeps linked conversations in step, and writes their rows. A conversation
 //! without links must cost nothing here.
 
+use super::publishing::commit_and_publish_rows;
 use crate::CourierContext;
 use frontdesk_core::conversation::{ConversationSummary, LinkedSummaries};
 use frontdesk_core::principal::Origin;
@@ -60,8 +61,7 @@ pub(super) async fn write_linked_rows(
             return Ok(());
         }
         let statements = inbox_row_statements(&summary.site, &rows, context.clock.now());
-        context.store.transaction(statements).await?;
-        context.list_signals.signal_written_rows(&summary.site);
+        commit_and_publish_rows(context, &summary.site, statements, &rows, &[]).await?;
 
         let current = context.load_linked(summary).await?;
         if current.has_same_rows_as(&linked) {

@@ -2,6 +2,7 @@
 //! cursor, and many conversations share one commit.
 
 mod linked_rows;
+mod publishing;
 mod split_addresses;
 
 use crate::CourierContext;
@@ -9,6 +10,8 @@ use crate::follow::{
     BatchOutcome, CallGroup, CourierJob, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
     SubscriberStart,
 };
+use frontdesk_core::cluster::commit_log::LogEntry;
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::inbox::InboxRow;
@@ -19,6 +22,7 @@ use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::ConversationFilter;
 use linked_rows::{bring_linked_in_step, write_linked_rows};
+use publishing::{commit_and_publish_rows, publish_chat_heads};
 use split_addresses::correct_split_addresses;
 use std::sync::Arc;
 
@@ -31,6 +35,10 @@ impl CourierJob for InboxJob {
     fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         vec![Arc::new(InboxWriter { context: self.0.clone(), group: CallGroup::new() })]
     }
+
+    fn observe_plain_messages(&self, entries: &[LogEntry]) {
+        publish_chat_heads(&self.0, entries);
+    }
 }
 
 /// Existing rows stay until they are replaced, so lists keep working.
@@ -41,6 +49,7 @@ pub(crate) async fn begin_rebuild(context: &CourierContext, site: &SiteId) -> Re
 
 struct CountedRow {
     row: InboxRow,
+    summary: Arc<ConversationSummary>,
     shares: Vec<ReportShare>,
     /// An earlier call may have stored the shares up to this event.
     cursor: Seq,
@@ -72,7 +81,8 @@ impl InboxWriter {
 
         let shares = counted.clone().unwrap_or_default();
         let has_outdated_wait = row.head > batch.summary.head_seq;
-        let item = CountedRow { row, shares, cursor: batch.cursor, has_outdated_wait };
+        let summary = batch.summary.clone();
+        let item = CountedRow { row, summary, shares, cursor: batch.cursor, has_outdated_wait };
         let write_all = |items: Vec<CountedRow>| self.write_rows(&batch.site.id, items);
         if batch.cursor == Seq::ZERO || !batch.has_more {
             self.group.join(batch.summary.id, item, write_all).await?;
@@ -108,6 +118,7 @@ impl InboxWriter {
 
     async fn write_rows(&self, site: &SiteId, mut items: Vec<CountedRow>) -> Result<(), ApiError> {
         self.update_waits(site, &mut items).await;
+        let summaries = Vec::from_iter(items.iter().map(|item| item.summary.clone()));
 
         let mut rows = Vec::new();
         let mut changed = Vec::new();
@@ -126,9 +137,7 @@ impl InboxWriter {
 
         let mut statements = inbox_row_statements(site, &rows, self.context.clock.now());
         statements.extend(report_share_statements(changed));
-        store.transaction(statements).await?;
-        self.context.list_signals.signal_written_rows(site);
-        Ok(())
+        commit_and_publish_rows(&self.context, site, statements, &rows, &summaries).await
     }
 }
 

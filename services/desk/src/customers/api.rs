@@ -25,6 +25,7 @@ use frontdesk_desk_store::desk::{ChangeAttempts, empty_customer_record};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 const MAX_SEARCHED_PAGES: usize = 20;
@@ -258,9 +259,6 @@ async fn try_edits(
     let has_lost_address = edits.any(|edit| matches!(edit, CustomerEdit::RemovedAddress(_)));
     let is_routine = request.allow_missing && replaced[0].addresses == record.addresses;
     let stored = try_replacing(call, &replaced, record.clone()).await?;
-    if record.company != replaced[0].company {
-        call.desk.store.touch_inbox_rows(site, &visitors).await?;
-    }
     if stored.is_some() && (has_lost_address || !is_routine) {
         correct_reply_addresses(call, &record, request).await?;
     }
@@ -353,5 +351,12 @@ async fn try_replacing(
     call.audit(new.id, json!({ "merged": merged })).await?;
     let is_stored =
         call.desk.store.replace_customers(call.site(), old, &mut new, call.author.at).await?;
+
+    // A merge or a new address may change the company too, and with it the lists of companies.
+    if is_stored && old.iter().any(|record| record.company_keys() != new.company_keys()) {
+        let visitors = old.iter().chain([&new]).flat_map(|record| &record.visitors);
+        let visitors = Vec::from_iter(BTreeSet::from_iter(visitors.copied()));
+        call.desk.store.touch_inbox_rows(call.site(), &visitors).await?;
+    }
     Ok(is_stored.then_some(customer_with_company(call, &new).await?))
 }

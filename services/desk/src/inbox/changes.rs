@@ -2,11 +2,11 @@
 
 use crate::feature_deps::FeatureDeps;
 use crate::store::DeskStore;
-use frontdesk_core::ids::{CompanyId, ConversationId, SiteId};
-use frontdesk_desk_core::inbox::{
-    IndexedRow, LAST_SORT_VALUE, ListChanges, ListCursor, ListIndex, ListTerm, RowSlice,
+use frontdesk_core::ids::SiteId;
+use frontdesk_desk_core::inbox::{ListChanges, ListCursor, ListIndex, RowSlice};
+use frontdesk_desk_store::desk::{
+    COMPANY_OF_INBOX_ROW, INDEXED_ROW_COLUMNS, Row, StoreResult, read_indexed_row,
 };
-use frontdesk_desk_store::desk::{COMPANY_OF_INBOX_ROW, Row, StoreResult};
 use frontdesk_desk_store::sql;
 use frontdesk_runtime::Job;
 use std::collections::BTreeMap;
@@ -19,26 +19,6 @@ const ROWS_PER_READ: usize = if cfg!(test) { 20 } else { 2_000 };
 const MAX_CACHED_ROWS: usize = 200_000;
 /// An index is dropped after one whole interval without a call.
 const CLEANUP_INTERVAL: Duration = Duration::from_secs(30);
-const COLUMNS: &str = "conversation, flags, terms, started_at, active_at, -waiting_since, -due_at,
-    -wakes_at, alerted_at, head, changed_at, alert IS NOT NULL, alert";
-
-fn read_indexed_row(row: &mut Row) -> StoreResult<(ConversationId, IndexedRow)> {
-    let company: Option<CompanyId> = row.read()?;
-    let id = row.read()?;
-    let flags = row.read()?;
-    let mut terms: Vec<ListTerm> = row.read_json()?;
-    terms.extend(company.map(ListTerm::of_company));
-
-    let mut sort_values = [0; 6];
-    for value in &mut sort_values {
-        *value = row.read::<Option<i64>>()?.unwrap_or(LAST_SORT_VALUE);
-    }
-
-    let head = row.read()?;
-    let changed_at = row.read()?;
-    let alert = row.read::<bool>()?.then(|| row.read_name()).transpose()?;
-    Ok((id, IndexedRow { flags, terms: terms.into(), sort_values, alert, head, changed_at }))
-}
 
 impl DeskStore {
     /// The time of the site's last change, in microseconds.
@@ -58,7 +38,7 @@ impl DeskStore {
 
         if let Some(after) = cursor.changed_after.filter(|after| *after < changed_until) {
             let select = sql!(
-                "SELECT {COMPANY_OF_INBOX_ROW}, {COLUMNS}
+                "SELECT {COMPANY_OF_INBOX_ROW}, {INDEXED_ROW_COLUMNS}
                 FROM inbox /*sqlite INDEXED BY inbox_changes*/
                 WHERE site = $1 AND changed_at > $2 AND changed_at <= $3
                 ORDER BY changed_at LIMIT {ROWS_PER_READ}",
@@ -75,7 +55,7 @@ impl DeskStore {
 
         if let Some(after) = cursor.slice_after {
             let select = sql!(
-                "SELECT {COMPANY_OF_INBOX_ROW}, {COLUMNS}
+                "SELECT {COMPANY_OF_INBOX_ROW}, {INDEXED_ROW_COLUMNS}
                 FROM inbox /*sqlite INDEXED BY inbox_unresolved*/
                 WHERE site = $1 AND is_unresolved AND conversation > $2
                 ORDER BY conversation LIMIT {ROWS_PER_READ}",

@@ -8,14 +8,13 @@ use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
-use frontdesk_core::principal::Audience;
 use frontdesk_desk_core::inbox::{DEFAULT_LIST_SIZE, InboxReader, ListAudience};
 use frontdesk_desk_core::site::queue_limit::ReadableQueues;
-use frontdesk_desk_rpc::desk_api::{ListEntry, resolve_page_limit};
+use frontdesk_desk_rpc::desk_api::{ListEntry, resolve_page_limit, summary_to_list_entry};
 use frontdesk_desk_rpc::list_requests::{
-    format_list_token, micros_to_proto, parse_list_filter, parse_list_token, sorting_from_proto,
+    format_list_token, micros_from_proto, micros_to_proto, parse_list_filter, parse_list_token,
+    sorting_from_proto,
 };
-use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_rpc::ApiError;
@@ -33,8 +32,7 @@ pub(super) async fn list_conversations(
     let size = resolve_page_limit(request.page_size, DEFAULT_LIST_SIZE, MAX_PAGE_SIZE)?;
     let list = open_list(&call, &request).await?;
     let after = parse_list_token(&request)?;
-    let since =
-        request.changed_since.map(|at| at.seconds * 1_000_000 + i64::from(at.nanos / 1_000));
+    let since = request.changed_since.map(micros_from_proto);
     let mut page = match since {
         Some(since) => list.find_changes(after.map_or(since, |after| after.0), size).await?,
         None if after.is_none() && list.filter.visitors.is_none() => {
@@ -97,7 +95,7 @@ async fn find_indexed_rows(
     let mut open = index.open_list(caller, &list.filter, sorting_from_proto(list.order));
     let rows = index.first_rows(&open, size as usize + 1);
     let positions = rows.iter().map(|row| row.position()).collect();
-    let changed_until = index.next_cursor(false).changed_after.unwrap_or(0);
+    let changed_until = index.changed_until().unwrap_or(0);
     Ok(Some(UnresolvedRows { positions, changed_until, total: index.count_rows(&mut open) }))
 }
 
@@ -162,21 +160,7 @@ pub(crate) async fn load_list_entries(
     let mut summaries = load_summaries(context, site, ids).await?;
     summaries.retain(|summary| !summary.erased);
     apply_visible_names(context, site, &mut summaries).await?;
-
-    let entries = summaries.iter().map(|summary| ListEntry {
-        id: summary.id,
-        audience: ListAudience::of_summary(summary),
-        state: summary_to_list_entry(summary),
-    });
-    Ok(entries.collect())
-}
-
-pub(crate) fn summary_to_list_entry(summary: &ConversationSummary) -> v1::ConversationState {
-    v1::ConversationState {
-        preview: summary.preview.to_string(),
-
-        ..summary_to_conversation_state(summary, Audience::Internal)
-    }
+    Ok(summaries.iter().map(ListEntry::of_summary).collect())
 }
 
 async fn load_entry_with_messages(

@@ -14,7 +14,8 @@
 //!
 //! Readers keep their index current by asking for the rows that have changed since a time. Each
 //! change gets that time from a row of the site which every writer locks, so no change can appear
-//! behind a reader's position. The gateway's `live/lists` pushes these changes to the workspaces.
+//! behind a reader's position. Gateways ask only at their start and after a loss, because the
+//! courier sends them each write. Their `live/lists` pushes the changes to the workspaces.
 
 mod alerts;
 mod changes;
@@ -26,7 +27,7 @@ pub(crate) mod tags;
 mod tests;
 mod views;
 
-pub(crate) use lists::{load_list_entries, load_summaries, summary_to_list_entry};
+pub(crate) use lists::{load_list_entries, load_summaries};
 pub(crate) use push::build_inbox_push;
 pub(crate) use views::load_list_views;
 

@@ -31,6 +31,7 @@ frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     alert_keeps_its_time_and_reaches_the_responsible_people,
     count_stops_after_a_thousand_resolved_conversations,
     changes_survive_an_earlier_clock_and_a_late_writer,
+    writes_form_a_chain_and_report_only_accepted_rows,
 );
 
 static SITE: LazyLock<SiteConfig> = LazyLock::new(|| {
@@ -80,6 +81,26 @@ async fn write_rows(desk: &TestDeskStore, summaries: &[ConversationSummary], now
         summaries.iter().map(|one| InboxRow::of_summary(one, Timestamp::ZERO)).collect();
     let statements = inbox_row_statements(&SITE.id, &rows, Timestamp::from_millis(now_ms));
     desk.transaction(statements).await.unwrap();
+}
+
+async fn writes_form_a_chain_and_report_only_accepted_rows(desk: &mut TestDeskStore) {
+    // Only the fifth is in the inbox.
+    let summaries = add_summaries(desk, 5).await;
+    let [resolved, open] = [0, 4].map(|n| InboxRow::of_summary(&summaries[n], Timestamp::ZERO));
+    let outdated = InboxRow { head: Default::default(), ..resolved.clone() };
+    let left_inbox = InboxRow { conversation: open.conversation, ..resolved.clone() };
+    let mut clock = desk.read_list_clock(&SITE.id).await.unwrap();
+
+    for (row, expected) in [(resolved, (1, false)), (outdated, (0, false)), (left_inbox, (1, true))]
+    {
+        let statements = inbox_row_statements(&SITE.id, &[row], Timestamp::ZERO);
+        let write = desk.commit_inbox_rows(statements).await.unwrap();
+        let changes = desk.read_written_inbox_rows(&SITE.id, write).await.unwrap();
+
+        assert_eq!((changes.rows.len(), write.has_replaced_inbox_row), expected);
+        assert_eq!((write.changed_after, changes.changed_until), (clock, clock + 1));
+        clock += 1;
+    }
 }
 
 async fn alert_keeps_its_time_and_reaches_the_responsible_people(desk: &mut TestDeskStore) {

@@ -4,8 +4,9 @@
 //! journal, and each of them would need a filter to keep the team's talk out. Rooms must therefore
 //! stay out of the journal. They are tables of the desk, and one query decides who sees a room.
 //!
-//! Each change raises a revision of the site. A gateway then reads the heads of the team rooms, and
-//! the accounts that the change concerns in person (`services/gateway/src/live/team_rooms.rs`).
+//! Each change raises a revision of the site, which the change feed announces. A gateway then reads
+//! the heads of the team rooms, and the accounts that the change concerns in person
+//! (`services/gateway/src/live/team_rooms.rs`).
 //! Only the workspaces of those accounts load their rooms again, and the others count unread
 //! messages from the pushed heads. A push to a device waits for 5 s in the desk's memory, so a
 //! restart may lose it.

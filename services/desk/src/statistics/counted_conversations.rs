@@ -4,7 +4,7 @@ use super::report::create_filtered_table;
 use super::service::StatisticsService;
 use crate::api::{ApiCall, CallTo};
 use crate::error::DeskError;
-use crate::inbox::{load_summaries, summary_to_list_entry};
+use crate::inbox::load_summaries;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::rules::QuestionKind;
@@ -12,7 +12,7 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::statistics::{
     CountStatistic, DurationStatistic, SHARE_SPAN, StatisticsRow, SumPeriod,
 };
-use frontdesk_desk_rpc::desk_api::resolve_page_limit;
+use frontdesk_desk_rpc::desk_api::{resolve_page_limit, summary_to_list_entry};
 use frontdesk_desk_store::desk::damaged_report_error;
 use frontdesk_proto::convert::{event_from_proto, millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;

@@ -9,6 +9,7 @@ use crate::search::Search;
 use crate::staff_pushes::StaffPushes;
 use crate::webhooks::Webhooks;
 use crate::websites::Websites;
+use crate::written_rows::InboxNotices;
 use frontdesk_rpc::api::courier::Courier;
 use std::sync::Arc;
 
@@ -23,6 +24,7 @@ pub struct CourierCalls {
     pub websites: Arc<dyn Websites>,
     pub import_sources: Arc<dyn ImportSources>,
     pub search: Arc<dyn Search>,
+    pub inbox: Arc<dyn InboxNotices>,
     pub outgoing_email: Arc<dyn OutgoingEmail>,
     pub incoming_email: Arc<dyn IncomingEmail>,
 }
@@ -36,6 +38,7 @@ impl CourierCalls {
             + Webhooks
             + StaffPushes
             + Search
+            + InboxNotices
             + OutgoingEmail
             + IncomingEmail
             + Websites
@@ -51,6 +54,7 @@ impl CourierCalls {
             websites: courier.clone(),
             import_sources: courier.clone(),
             search: courier.clone(),
+            inbox: courier.clone(),
             outgoing_email: courier.clone(),
             incoming_email: courier,
         }
@@ -67,6 +71,7 @@ impl CourierCalls {
             websites: self.websites.with_deadlines(),
             import_sources: self.import_sources.with_deadlines(),
             search: self.search.with_deadlines(),
+            inbox: self.inbox.with_deadlines(),
             outgoing_email: self.outgoing_email.with_deadlines(),
             incoming_email: self.incoming_email.with_deadlines(),
         }
@@ -88,5 +93,6 @@ impl Channels for AbsentCourier {}
 impl Websites for AbsentCourier {}
 impl ImportSources for AbsentCourier {}
 impl Search for AbsentCourier {}
+impl InboxNotices for AbsentCourier {}
 impl OutgoingEmail for AbsentCourier {}
 impl IncomingEmail for AbsentCourier {}

@@ -7,14 +7,16 @@ use crate::base64_bytes::{decode_base64, encode_base64};
 use crate::desk::ToDesk;
 use frontdesk_rpc::{ApiError, role_calls};
 
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
-use frontdesk_core::principal::Principal;
+use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_desk_core::help::{HelpContent, HelpQuery};
 use frontdesk_desk_core::identity::open_sign_ins::{SignInId, TokenOrigin};
 use frontdesk_desk_core::inbox::{ListAudience, ListChanges, ListCursor};
 use frontdesk_desk_core::voice_calls::VoiceCallState;
+use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;
 use frontdesk_runtime::changes::Spread;
@@ -89,6 +91,21 @@ pub struct ListEntry {
     pub id: ConversationId,
     pub audience: ListAudience,
     pub state: v1::ConversationState,
+}
+
+impl ListEntry {
+    /// The summary must lack its attributes, and have the customer's name that lists may show.
+    pub fn of_summary(summary: &ConversationSummary) -> Self {
+        let audience = ListAudience::of_summary(summary);
+        Self { id: summary.id, audience, state: summary_to_list_entry(summary) }
+    }
+}
+
+pub fn summary_to_list_entry(summary: &ConversationSummary) -> v1::ConversationState {
+    v1::ConversationState {
+        preview: summary.preview.to_string(),
+        ..summary_to_conversation_state(summary, Audience::Internal)
+    }
 }
 
 /// The views of some agents, without counts.

@@ -30,6 +30,7 @@ pub mod statistics;
 pub mod visitor_data;
 pub mod webhooks;
 pub mod websites;
+pub mod written_rows;
 
 mod base64_bytes;
 pub mod change_polling;

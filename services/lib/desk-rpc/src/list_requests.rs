@@ -179,3 +179,7 @@ pub fn micros_to_proto(micros: i64) -> ProtoTimestamp {
     let nanos = micros.rem_euclid(1_000_000) as i32 * 1_000;
     ProtoTimestamp { seconds: micros.div_euclid(1_000_000), nanos }
 }
+
+pub fn micros_from_proto(at: ProtoTimestamp) -> i64 {
+    at.seconds * 1_000_000 + i64::from(at.nanos / 1_000)
+}

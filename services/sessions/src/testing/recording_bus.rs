@@ -98,6 +98,7 @@ impl Bus for RecordingBus {
                 }
                 Kind::JournalLoss(loss) => deliveries.journal_losses.push(loss.head_seq),
                 Kind::AgentNotice(_) => unreachable!("shards send no notices to agents"),
+                Kind::List(_) => unreachable!("shards send no rows of lists"),
             }
         }
         PublishOutcome::Accepted

@@ -7,16 +7,19 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::article_matcher::{SitePassages, StoredVector, VectorChange, VectorKey};
 use frontdesk_desk_core::audit::AuditEntry;
 use frontdesk_desk_core::identity::open_sign_ins::SignInId;
+use frontdesk_desk_core::inbox::{IndexedRow, ListChanges, ListCursor, ListedPhase, RowSlice};
 use frontdesk_desk_core::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_desk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_desk_rpc::api_keys::{ApiKeyWithAccount, SentApiKey};
 use frontdesk_desk_rpc::desk::{AttachmentFilter, Desk};
-use frontdesk_desk_rpc::desk_api::{DeskApi, ForwardedAnswer, ForwardedCall};
+use frontdesk_desk_rpc::desk_api::{DeskApi, ForwardedAnswer, ForwardedCall, ListEntry};
+use frontdesk_desk_rpc::list_requests::micros_to_proto;
 use frontdesk_desk_rpc::people::{PasswordOutcome, VerifiedAccount};
 use frontdesk_desk_rpc::sign_in::{NewSignIn, PasswordSignIn, ProviderSignIn, TokenRevocations};
 use frontdesk_desk_rpc::statistics::Statistics;
 use frontdesk_desk_rpc::visitor_data::VisitorData;
 use frontdesk_fakes::Calls;
+use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::changes::{
     Change, ChangeFeed, ChangeLogTail, ChangeTopic, ChangeVersion, ChangedSites, HasChangeFeed,
@@ -37,6 +40,8 @@ pub struct FakeDesk {
     pub exported_conversations: Mutex<Vec<ConversationId>>,
     /// Each of these calls of the public API has got an empty answer.
     pub forwarded_calls: Mutex<Vec<ForwardedCall>>,
+    /// The stored rows of the lists, each with its content.
+    pub list_rows: Mutex<BTreeMap<ConversationId, (IndexedRow, ListEntry)>>,
     pub passages: Mutex<SitePassages>,
     pub vectors: Mutex<BTreeMap<VectorKey, StoredVector>>,
     audit_log: Mutex<Vec<AuditEntry>>,
@@ -46,6 +51,7 @@ pub struct FakeDesk {
 impl FakeDesk {
     pub fn new(calls: Arc<Calls>, site: TestSite) -> Self {
         calls.add_names(<dyn Desk>::CALLS);
+        calls.add_names(<dyn DeskApi>::CALLS);
         calls.add_names(<dyn VisitorData>::CALLS);
         Self { calls, site: Mutex::new(site), ..Self::default() }
     }
@@ -70,6 +76,20 @@ impl FakeDesk {
 
     pub fn audit_entries(&self) -> Vec<AuditEntry> {
         self.audit_log.lock().clone()
+    }
+
+    /// The time of the last change of `list_rows`.
+    pub fn list_clock(&self) -> i64 {
+        self.list_rows.lock().values().map(|(row, _)| row.changed_at).max().unwrap_or(0)
+    }
+
+    fn select_list_rows(
+        &self,
+        is_wanted: impl Fn(&IndexedRow) -> bool,
+    ) -> Vec<(ConversationId, IndexedRow)> {
+        let stored = self.list_rows.lock();
+        let wanted = stored.iter().filter(|(_, (row, _))| is_wanted(row));
+        wanted.map(|(id, (row, _))| (*id, row.clone())).collect()
     }
 
     fn find_account(&self, is_wanted: impl Fn(&AgentAccount) -> bool) -> Option<AgentAccount> {
@@ -104,6 +124,11 @@ impl Desk for FakeDesk {
     async fn find_site_config(&self, id: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
         let site = self.answer("find_site_config", || self.site_config()).await?;
         Ok((site.id == *id).then_some(site))
+    }
+
+    async fn read_last_inbox_change(&self, _: &SiteId) -> Result<v1::InboxPush, ApiError> {
+        let clock = self.answer("read_last_inbox_change", || self.list_clock()).await?;
+        Ok(v1::InboxPush { changed_at: Some(micros_to_proto(clock)), ..Default::default() })
     }
 
     async fn find_passages_revision(&self, _: &SiteId) -> Result<u64, ApiError> {
@@ -285,6 +310,30 @@ impl DeskApi for FakeDesk {
         self.forwarded_calls.lock().push(call);
         Ok(ForwardedAnswer::Message(Vec::new()))
     }
+
+    /// One slice has all unresolved rows.
+    async fn read_list_changes(
+        &self,
+        _: &SiteId,
+        cursor: ListCursor,
+    ) -> Result<ListChanges, ApiError> {
+        let changed_until = self.answer("read_list_changes", || self.list_clock()).await?;
+        let after = cursor.changed_after.unwrap_or(changed_until);
+        let rows = self.select_list_rows(|row| row.changed_at > after);
+
+        let unresolved = self.select_list_rows(|row| row.flags & ListedPhase::Resolved.flag() == 0);
+        let slice = cursor.slice_after.map(|_| RowSlice { rows: unresolved, until: None });
+        Ok(ListChanges { rows, changed_until, has_more: false, slice })
+    }
+
+    async fn load_list_entries(
+        &self,
+        _: &SiteId,
+        ids: Vec<ConversationId>,
+    ) -> Result<Vec<ListEntry>, ApiError> {
+        let stored = self.answer("load_list_entries", || self.list_rows.lock().clone()).await?;
+        Ok(ids.iter().filter_map(|id| Some(stored.get(id)?.1.clone())).collect())
+    }
 }
 
 impl Statistics for FakeDesk {}
@@ -294,8 +343,8 @@ impl VisitorData for FakeDesk {
     async fn begin_customer_export(
         &self,
         _: &SiteId,
-        _: frontdesk_proto::v1::ExportCustomerRequest,
-    ) -> Result<(frontdesk_proto::v1::ExportCustomerPage, Vec<ConversationId>), ApiError> {
+        _: v1::ExportCustomerRequest,
+    ) -> Result<(v1::ExportCustomerPage, Vec<ConversationId>), ApiError> {
         let export = || (Default::default(), self.exported_conversations.lock().clone());
         self.answer("begin_customer_export", export).await
     }

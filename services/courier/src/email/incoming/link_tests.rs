@@ -59,6 +59,8 @@ pub(crate) fn build_context(
     let deps = CourierDeps {
         visitor_data: roles.desk.clone(),
         assistant: Arc::new(frontdesk_desk_rpc::assistant::AbsentAssistant),
+        inbox_notices: None,
+        publish_to_gateways: Arc::new(|_| {}),
         presence: roles.presence.clone(),
         sessions: roles.sessions.clone(),
         desk: Arc::new(DeskWithoutBlocks(ChangeFeed::default())),

@@ -16,7 +16,8 @@ use tokio::sync::watch;
 /// How often publishers are asked while nothing arrives through the broker.
 const REQUEST_INTERVAL: Duration = Duration::from_secs(1);
 /// The roles that publish to gateways.
-const PUBLISHER_ROLES: [NodeRole; 2] = [NodeRole::Sessions, NodeRole::Routing];
+pub const PUBLISHER_ROLES: [NodeRole; 3] =
+    [NodeRole::Sessions, NodeRole::Routing, NodeRole::Courier];
 
 /// The bus of a gateway. While nothing arrives through the broker, it asks the publishers for
 /// direct delivery.

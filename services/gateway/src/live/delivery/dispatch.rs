@@ -17,8 +17,8 @@ use frontdesk_proto::convert::{
     ReadAccessChange, agent_view_to_agent_state, timestamp_from_proto, trace_context_from_proto,
 };
 use frontdesk_proto::internal::{
-    AgentNotice, Delivery, DeliveryBatch, EventDelivery, HintDelivery, JournalLoss, ShardRestart,
-    delivery::Kind,
+    AgentNotice, Delivery, DeliveryBatch, EventDelivery, HintDelivery, JournalLoss, ListDelivery,
+    ShardRestart, delivery::Kind,
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::api::presence::PresenceChange;
@@ -98,6 +98,7 @@ fn deliver_to_connections(shared: &Arc<LiveState>, delivery: Delivery) {
         Some(Kind::AgentNotice(notice)) => deliver_agent_notice(shared, &notice),
         Some(Kind::ShardRestart(restart)) => handle_shard_restart(shared, restart),
         Some(Kind::JournalLoss(loss)) => handle_journal_loss(shared, &loss),
+        Some(Kind::List(list)) => deliver_list_change(shared, list),
         // A newer node sent a kind that this version does not know. It is ignored.
         None => Some(FanOutResult::default()),
     };
@@ -191,6 +192,12 @@ fn handle_journal_loss(shared: &LiveState, loss: &JournalLoss) -> Option<FanOutR
     Some(FanOutResult::default())
 }
 
+fn deliver_list_change(shared: &LiveState, delivery: ListDelivery) -> Option<FanOutResult> {
+    let site: SiteId = delivery.site.parse().ok()?;
+    shared.inbox_watches.add_delivery(&site, delivery);
+    Some(FanOutResult::default())
+}
+
 fn deliver_agent_notice(shared: &LiveState, notice: &AgentNotice) -> Option<FanOutResult> {
     let site: SiteId = notice.site.parse().ok()?;
     let agent = AgentId::from_uuid(parse_uuid(&notice.agent_id)?);
@@ -218,6 +225,8 @@ pub(crate) async fn reattach_moved_shards(shared: Arc<LiveState>) {
             () = shared.stopping.cancelled() => return,
             () = sleep(ATTACH_RETRY_PAUSE), if !unattached.is_empty() => BTreeSet::new(),
             Ok(()) = rejoined.changed() => {
+                // The couriers send nothing to a gateway that they take for dead.
+                shared.inbox_watches.report_lost_deliveries();
                 let state = shared.clone();
                 // The task ends when every agent here was handled. Each call has a time limit.
                 shared.tasks.spawn("gateway.register_agents", async move {

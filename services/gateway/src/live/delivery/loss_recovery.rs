@@ -31,11 +31,12 @@ const HEAD_CHECK_PAUSE: Duration = Duration::from_millis(500);
 struct LossScope {
     shards: Vec<ShardId>,
     has_agent_notices: bool,
+    has_list_rows: bool,
 }
 
 impl LossScope {
     fn everything() -> Self {
-        Self { shards: ShardId::all().collect(), has_agent_notices: true }
+        Self { shards: ShardId::all().collect(), has_agent_notices: true, has_list_rows: true }
     }
 
     /// A shard that has left the sender needs no check here, because the gateway compares its heads
@@ -49,6 +50,7 @@ impl LossScope {
         Self {
             shards: ShardId::all().filter(is_owned).collect(),
             has_agent_notices: node.roles.contains(&NodeRole::Routing),
+            has_list_rows: node.roles.contains(&NodeRole::Courier),
         }
     }
 }
@@ -76,6 +78,9 @@ pub(crate) fn start_recovery(shared: &LiveState, sender: Option<&NodeId>) {
     shared.loss_recovery.request_head_check(scope.shards);
     if scope.has_agent_notices {
         shared.loss_recovery.resend_due.notify_one();
+    }
+    if scope.has_list_rows {
+        shared.inbox_watches.report_lost_deliveries();
     }
 }
 
@@ -358,22 +363,26 @@ mod tests {
 
     #[test]
     fn gap_concerns_only_the_shards_and_roles_of_its_sender() {
-        let [owner, router, stranger]: [NodeId; 3] =
-            ["s1", "r1", "s2"].map(|id| id.parse().unwrap());
+        let [owner, router, courier, stranger]: [NodeId; 4] =
+            ["s1", "r1", "c1", "s2"].map(|id| id.parse().unwrap());
         let shard = ShardId::new(7).unwrap();
         let placement = ShardPlacement::new_planned_placement(owner.clone(), Epoch::new(1));
         let view = ClusterView::new(
             vec![
                 cluster_node(&owner, NodeRole::Sessions),
                 cluster_node(&router, NodeRole::Routing),
+                cluster_node(&courier, NodeRole::Courier),
             ],
             vec![(RoleShard { role: NodeRole::Sessions, shard }, placement)],
         );
 
         let scope = |sender| LossScope::of_sender(sender, &view);
+        let nothing =
+            || LossScope { shards: vec![], has_agent_notices: false, has_list_rows: false };
 
-        assert_eq!(scope(&owner), LossScope { shards: vec![shard], has_agent_notices: false });
-        assert_eq!(scope(&router), LossScope { shards: Vec::new(), has_agent_notices: true });
+        assert_eq!(scope(&owner), LossScope { shards: vec![shard], ..nothing() });
+        assert_eq!(scope(&router), LossScope { has_agent_notices: true, ..nothing() });
+        assert_eq!(scope(&courier), LossScope { has_list_rows: true, ..nothing() });
         assert_eq!(scope(&stranger), LossScope::everything());
     }
 }

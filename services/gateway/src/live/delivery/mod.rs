@@ -21,8 +21,9 @@
 //! `loss_recovery` compares the cursors with the heads, but only in the shards of that sender. It
 //! reads a thousand heads with one call, and pauses between its rounds, so an outage of Redis
 //! causes no stampede. If the sender has the role `routing`, the agents also get their offers and
-//! assignments again. A lost hint stays lost. Hints that are dropped on purpose cause no check,
-//! because that happens before a batch gets its number, or after it has arrived.
+//! assignments again, and if it is a courier, `lists` asks the desk for changed rows. A lost hint
+//! stays lost. Hints that are dropped on purpose cause no check, because that happens before a
+//! batch gets its number, or after it has arrived.
 //!
 //! An event may also be stored without ever getting into a batch. If its owner dies or its shard
 //! moves, the gateway attaches to the new owner, whose answer has the heads. If a shard restarts

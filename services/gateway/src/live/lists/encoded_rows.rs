@@ -1,12 +1,14 @@
 //! The content of the rows that one round sends. It is loaded and encoded once for all connections.
 //! It must never outlive its round, or a snapshot could show erased or forbidden content.
 
+use super::deliveries::DeliveredEntries;
 use crate::deps::GatewayDeps;
 use crate::live::frames::codec::WireFormat;
 use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_desk_rpc::desk_api::ListEntry;
+use frontdesk_desk_rpc::written_rows::is_recent_summary;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use prost::Message as _;
@@ -28,14 +30,26 @@ pub(super) struct LoadedRow {
     encoded: BTreeMap<(u8, i64), Bytes>,
 }
 
+/// Asks the desk only for the rows whose content a courier has not delivered just now.
 pub(super) async fn load_rows(
     deps: &GatewayDeps,
     site: &SiteId,
     ids: BTreeSet<ConversationId>,
+    mut delivered: DeliveredEntries,
 ) -> Result<LoadedRows, ApiError> {
-    let ids = Vec::from_iter(ids);
+    let now = deps.clock.now();
     let mut rows = LoadedRows::new();
-    for chunk in ids.chunks(ROWS_PER_CALL) {
+    let mut missing = Vec::new();
+    for id in ids {
+        match delivered.remove(&id) {
+            Some(written) if is_recent_summary(written.last_event_at, now) => {
+                rows.insert(id, LoadedRow::new(written.entry));
+            }
+            _ => missing.push(id),
+        }
+    }
+
+    for chunk in missing.chunks(ROWS_PER_CALL) {
         for entry in deps.desk_api.load_list_entries(site, chunk.to_vec()).await? {
             rows.insert(entry.id, LoadedRow::new(entry));
         }

@@ -1,17 +1,32 @@
 //! Pushes lists, counts and alerts.
 //!
 //! Thousands of agents watch nearly the same lists, so they must not each ask the desk. One task
-//! for each watched site keeps a `ListIndex` instead, and runs a round every 400 ms, or earlier for
-//! a new request:
+//! for each watched site keeps a `ListIndex` instead. It loads the index from the desk once, and
+//! from then on the couriers send it each commit of rows over the bus.
 //!
-//! 1. It reads the changed rows. Every 10 s it also compares 2,000 others, which repairs the index
-//!    after a failover. Plain messages write no row, so it compares the journal's heads of the live
-//!    chats that shared lists show.
+//! Several couriers write the rows of a site, but each commit locks and advances the site's clock.
+//! A delivery names the clock before and after its commit, so the deliveries form one chain. An
+//! index that is at 7 applies "7 to 9" and ignores a late "5 to 7". If it gets "9 to 12" instead, a
+//! commit is missing, and it reads the changes after 7 from the desk. A courier that crashes before
+//! its publish is found in the same way, because its successor writes the rows again. A lost last
+//! delivery leaves no gap in the chain, so the task also asks the desk after the bus has reported a
+//! loss. The desk announces its own changes, such as a saved view, through the change feed. Once a
+//! minute an audit compares up to 12,000 rows, which repairs the index after a failover.
+//!
+//! The task runs a round every 400 ms, or earlier for a new request:
+//!
+//! 1. It applies the deliveries that have arrived. Plain messages write no row, so the couriers
+//!    send the heads of their chats once a second. These outdate the rows that shared lists show.
 //! 2. It opens a connection's lists again if the account or the site has changed their access.
 //! 3. It compares each changed list with the rows that its client has. A client with a full outbox
 //!    is skipped, and gets the whole difference in a later round, so it never has a gap.
-//! 4. It loads and encodes the missing rows once for all connections, and checks each reader
-//!    against the current summary.
+//! 4. It encodes the missing rows once for all connections, and checks each reader against the
+//!    summary that the row shows. A delivery usually brings this content. But a courier may be
+//!    late, and the conversation erased by now, so the content counts only for a second after its
+//!    last event, and never for a snapshot. The round loads all other content from the desk.
+//!
+//! A colleague's read mark and a customer's new name change no row, and nobody sends them. The task
+//! therefore loads the shown content again, for at most about three connections each second.
 //!
 //! Shared counts change all the time, and each push is a system call, so a large team gets them
 //! only about every 5 s. Nothing here needs to survive a crash, because a new connection begins
@@ -22,6 +37,9 @@
 //! the events of the conversations that it follows, so an agent's own action shows at once
 //! (`services/web/src/workspace/inbox/current-rows.ts`).
 
+mod deliveries;
+#[cfg(test)]
+mod delivery_tests;
 mod encoded_rows;
 mod pushed_alerts;
 mod pushed_list;

@@ -166,7 +166,7 @@ impl PushedList {
         Some(plan)
     }
 
-    /// The index may be behind, so each row's current audience decides whether the client gets it.
+    /// The index may be behind, so the audience of the content decides who gets a row.
     pub(super) fn send_planned_push(
         &mut self,
         plan: ListPushPlan,

@@ -1,6 +1,7 @@
 //! One round of pushes: views, access, plans, content, frames. Its limits only keep it short. A
 //! connection that it leaves out gets the next round.
 
+use super::deliveries::DeliveredEntries;
 use super::encoded_rows::load_rows;
 use super::pushed_list::RoundPace;
 use super::watcher::InboxWatcher;
@@ -25,6 +26,7 @@ pub(super) struct PushRound<'a> {
     pub(super) watchers: Vec<&'a mut InboxWatcher>,
     pub(super) pace: RoundPace,
     pub(super) views_revision: u32,
+    pub(super) delivered: DeliveredEntries,
 }
 
 impl PushRound<'_> {
@@ -48,8 +50,13 @@ impl PushRound<'_> {
                 continue;
             }
             let plans = watcher.plan_lists(self.index, self.pace);
-            for (_, plan) in &plans {
-                ids.extend(plan.outdated_rows.iter().map(|row| row.conversation));
+            for row in plans.iter().flat_map(|(_, plan)| &plan.outdated_rows) {
+                ids.insert(row.conversation);
+                // A request may follow an erasure, so its snapshot gets only newly loaded content.
+                let written = self.delivered.get(&row.conversation);
+                if watcher.is_urgent || written.is_some_and(|w| w.changed_at != row.changed_at) {
+                    self.delivered.remove(&row.conversation);
+                }
             }
             if !plans.is_empty() || watcher.are_counts_due(self.index, self.pace) {
                 planned.push((watcher, plans));
@@ -58,7 +65,7 @@ impl PushRound<'_> {
         }
 
         // Counts and alerts go on while the content cannot be loaded.
-        let mut loaded = load_rows(&self.live.deps, &self.site.id, ids).await;
+        let mut loaded = load_rows(&self.live.deps, &self.site.id, ids, self.delivered).await;
         for (n, (watcher, plans)) in planned.into_iter().enumerate() {
             if let Ok(loaded) = &mut loaded {
                 watcher.send_lists(plans, loaded);

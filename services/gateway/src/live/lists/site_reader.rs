@@ -1,18 +1,19 @@
 //! The task of one watched site. It keeps the index current, and decides when a round of pushes runs.
 
+use super::deliveries::{DeliveredEntries, apply_deliveries};
 use super::pushed_list::RoundPace;
 use super::round::PushRound;
 use super::watcher::InboxWatcher;
-use crate::deps::with_deadline;
 use crate::live::state::LiveState;
-use frontdesk_core::ids::{ConnectionId, ConversationId, SiteId};
+use frontdesk_core::ids::{ConnectionId, SiteId};
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_desk_core::inbox::ListIndex;
 use frontdesk_desk_core::site::SiteConfig;
-use frontdesk_desk_rpc::list_requests::VIEWS_FEATURE;
+use frontdesk_desk_rpc::list_requests::{VIEWS_FEATURE, micros_from_proto, micros_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::{LogLimit, WorkCause};
+use frontdesk_runtime::changes::{ChangeTopic, FeedRevision};
+use frontdesk_telemetry::WorkCause;
 use std::collections::BTreeMap;
 use std::mem::take;
 use std::sync::Arc;
@@ -20,23 +21,23 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout_at};
 
-/// The courier takes about as long to write a row, so a change shows within a second.
+/// The changes of this time share one push to each client.
 const ROUND_INTERVAL: Duration = Duration::from_millis(400);
 /// New requests share a round.
 const MIN_ROUND_PAUSE: Duration = Duration::from_millis(25);
 /// While messages are late, a round is followed by the pause of this many slowed queries.
 const QUERIES_PER_ROUND: u32 = 4;
-/// Between repairs of one slice of the index.
-const REPAIR_INTERVAL: Duration = Duration::from_secs(10);
+/// Between two comparisons with the desk, which should find nothing.
+const AUDIT_INTERVAL: Duration = Duration::from_secs(60);
+/// Each has 2,000 rows, so a larger index takes several audits.
+const MAX_SLICES_PER_AUDIT: u8 = 6;
+/// A list that nobody watches any more costs work for at most this long.
+const CLEANUP_INTERVAL: Duration = Duration::from_secs(10);
 /// The index outlasts the reload of a page, and the pause between two polls.
 const UNWATCHED_LIFETIME: Duration = Duration::from_secs(10);
 /// About 250 MB.
 const MAX_INDEXED_ROWS: usize = 1_250_000;
 const MAX_READS_PER_ROUND: usize = 10;
-/// One query. If the lists show more live chats, these take turns.
-const MAX_HEADS_PER_ROUND: usize = 300;
-/// A slow journal must not hold up counts and alerts.
-const HEADS_DEADLINE: Duration = Duration::from_millis(200);
 /// New requests wait after a scan, so that clients can use at most about a fifth of a core with them.
 const PAUSE_PER_SCANNED_ROW: Duration = Duration::from_nanos(100);
 
@@ -47,10 +48,15 @@ pub(super) struct SiteListReader {
     is_index_behind: bool,
     watchers: BTreeMap<ConnectionId, InboxWatcher>,
     revisions: v1::InboxPush,
+    /// The site's last known change, in microseconds.
+    last_change: Option<i64>,
     views_revision: u32,
-    next_repair: Instant,
-    /// The next round compares the heads from this chat on.
-    next_compared_chat: Option<ConversationId>,
+    rooms_revision: u32,
+    /// The state of the change feed before the revisions were read. `None` asks for a read.
+    feed_revision: Option<FeedRevision>,
+    next_audit: Instant,
+    slices_to_audit: u8,
+    next_cleanup: Instant,
     is_failing: bool,
 }
 
@@ -65,9 +71,13 @@ impl SiteListReader {
             is_index_behind: true,
             watchers: BTreeMap::new(),
             revisions: v1::InboxPush::default(),
+            last_change: None,
             views_revision: 0,
-            next_repair: Instant::now() + REPAIR_INTERVAL,
-            next_compared_chat: None,
+            rooms_revision: 0,
+            feed_revision: None,
+            next_audit: Instant::now() + AUDIT_INTERVAL,
+            slices_to_audit: 0,
+            next_cleanup: Instant::now() + CLEANUP_INTERVAL,
             is_failing: false,
         }
     }
@@ -131,13 +141,17 @@ impl SiteListReader {
 
     /// Returns whether work is left. Only a regular round serves all connections.
     async fn run_round(&mut self, is_regular: bool) -> Result<bool, ApiError> {
+        let had_overflowed = self.index.has_overflowed();
+        let mut delivered = None;
         if is_regular {
-            WorkCause::Periodic.apply_to(self.read_revisions()).await?;
+            delivered = self.take_deliveries();
+            self.update_revisions().await?;
         }
         let has_more_rows = self.update_index().await?;
-        if is_regular {
-            WorkCause::Periodic.apply_to(self.find_plain_messages()).await;
+        if self.index.has_overflowed() && !had_overflowed {
+            self.report_overflow();
         }
+
         let site = self.live.deps.load_site(&self.site).await?;
         self.update_definitions_tag(&site);
 
@@ -156,6 +170,8 @@ impl SiteListReader {
             }
         }
 
+        // Without a delivery or a request, a round only reads the shown rows again.
+        let is_periodic = delivered.is_none() && watchers.iter().all(|watcher| !watcher.is_urgent);
         let round = PushRound {
             live: &self.live,
             site: &site,
@@ -163,8 +179,46 @@ impl SiteListReader {
             watchers,
             pace,
             views_revision: self.views_revision,
+            delivered: delivered.unwrap_or_default(),
         };
-        Ok(round.push_changes().await? || has_more_rows)
+        let pushes = WorkCause::periodic_if(is_periodic).apply_to(round.push_changes());
+        Ok(pushes.await? || has_more_rows)
+    }
+
+    /// Applies them to the index, and returns their content. `None` if nothing has arrived.
+    fn take_deliveries(&mut self) -> Option<DeliveredEntries> {
+        let (deliveries, may_have_lost_one) =
+            self.live.inbox_watches.with_site(&self.site, |all| {
+                (take(&mut all.deliveries), take(&mut all.may_have_lost_delivery))
+            });
+        let applied = apply_deliveries(&mut self.index, &deliveries);
+
+        self.last_change = self.last_change.max(applied.changed_until);
+        self.is_index_behind |= self.index.changed_until() < applied.changed_until;
+        if may_have_lost_one || applied.has_unreadable_rows {
+            self.feed_revision = None;
+        }
+        (!deliveries.is_empty()).then_some(applied.entries)
+    }
+
+    /// Asks the desk only at the start, after a loss or an announced change, and in an audit.
+    async fn update_revisions(&mut self) -> Result<(), ApiError> {
+        let is_audit_due = Instant::now() >= self.next_audit;
+        let feed = self.live.deps.desk.change_feed();
+        let feed_revision = Some(feed.last_change(Some(&self.site), &[ChangeTopic::Workspaces]));
+        if is_audit_due || self.feed_revision != feed_revision {
+            WorkCause::periodic_if(is_audit_due).apply_to(self.read_revisions()).await?;
+            self.feed_revision = feed_revision;
+        }
+        if is_audit_due {
+            self.next_audit = Instant::now() + AUDIT_INTERVAL;
+            self.slices_to_audit = MAX_SLICES_PER_AUDIT;
+        }
+
+        self.revisions.changed_at = self.last_change.map(micros_to_proto);
+        // Every round repeats this, because a load of the rooms may have overlapped the change.
+        self.live.rooms.note_revision(&self.site, self.rooms_revision);
+        Ok(())
     }
 
     async fn read_revisions(&mut self) -> Result<(), ApiError> {
@@ -172,10 +226,10 @@ impl SiteListReader {
         let v1::InboxPush { changed_at, mut feature_revisions, .. } = call.await?;
 
         self.views_revision = feature_revisions.remove(VIEWS_FEATURE).unwrap_or(0);
-        self.live.rooms.note_revision(&self.site, feature_revisions.remove("rooms").unwrap_or(0));
-        self.is_index_behind |= changed_at != self.revisions.changed_at;
-        self.revisions.changed_at = changed_at;
+        self.rooms_revision = feature_revisions.remove("rooms").unwrap_or(0);
         self.revisions.feature_revisions = feature_revisions;
+        self.last_change = changed_at.map(micros_from_proto);
+        self.is_index_behind |= self.index.changed_until() != Some(self.last_change.unwrap_or(0));
         Ok(())
     }
 
@@ -190,72 +244,40 @@ impl SiteListReader {
                 self.index.touch_row(id);
             }
         });
+        if now >= self.next_cleanup {
+            self.next_cleanup = now + CLEANUP_INTERVAL;
+            self.index.forget_unused_parts();
+        }
 
         for _ in 0..MAX_READS_PER_ROUND {
-            let is_repair_due = Instant::now() >= self.next_repair;
-            if is_repair_due {
-                self.next_repair = Instant::now() + REPAIR_INTERVAL;
-                self.index.forget_unused_parts();
-            } else if !self.is_index_behind {
+            if !self.is_index_behind && self.slices_to_audit == 0 {
                 break;
             }
-            let cause = WorkCause::periodic_if(!self.is_index_behind);
-            cause.apply_to(self.read_changes(is_repair_due)).await?;
+            WorkCause::periodic_if(!self.is_index_behind).apply_to(self.read_changes()).await?;
         }
         Ok(self.is_index_behind)
     }
 
-    /// Plain messages write no row, so this compares the heads of the live chats on the screens. A
-    /// later round makes up for a failure.
-    async fn find_plain_messages(&mut self) {
-        let first = self.next_compared_chat;
-        let shown = self.index.list_shown_live_chats().into_iter();
-        let mut ids = Vec::from_iter(shown.filter(|id| Some(*id) >= first));
-        self.next_compared_chat = ids.get(MAX_HEADS_PER_ROUND).copied();
-        ids.truncate(MAX_HEADS_PER_ROUND);
-        if ids.is_empty() {
-            return;
-        }
-
-        let call = self.live.deps.sessions.read_stored_heads(ids.clone());
-        let heads = with_deadline(HEADS_DEADLINE, "sessions", call).await;
-        let heads = heads.inspect_err(|error| self.report_unread_heads(error)).unwrap_or_default();
-        for (id, head) in ids.into_iter().zip(heads) {
-            self.index.raise_head(id, head);
-        }
-    }
-
-    /// No warning, because the short deadline also passes on a healthy but busy server.
-    fn report_unread_heads(&self, error: &ApiError) {
-        static LOG_LIMIT: LogLimit = LogLimit::new();
-        let Some(skipped_lines) = LOG_LIMIT.admit_line() else { return };
-
-        tracing::info!(
-            event = "gateway.list_previews_delayed",
-            site = %self.site,
-            %error,
-            skipped_lines,
-            "failed to look for new messages, lists show them later"
-        );
-    }
-
-    async fn read_changes(&mut self, wants_repair: bool) -> Result<(), ApiError> {
-        let cursor = self.index.next_cursor(wants_repair);
+    async fn read_changes(&mut self) -> Result<(), ApiError> {
+        let cursor = self.index.next_cursor(self.slices_to_audit > 0);
         let changes = self.live.deps.desk_api.read_list_changes(&self.site, cursor).await?;
 
+        let has_more_slices = changes.slice.as_ref().is_some_and(|slice| slice.until.is_some());
+        self.slices_to_audit =
+            if has_more_slices { self.slices_to_audit.saturating_sub(1) } else { 0 };
         let has_more = changes.has_more;
-        let had_overflowed = self.index.has_overflowed();
         self.index.apply_changes(changes);
         self.is_index_behind = has_more || !self.index.is_loaded();
-        if self.index.has_overflowed() && !had_overflowed {
-            tracing::error!(
-                event = "gateway.backlog_too_large",
-                site = %self.site,
-                limit = MAX_INDEXED_ROWS,
-                "too many unresolved conversations, pushed lists lack some until others are resolved"
-            );
-        }
         Ok(())
+    }
+
+    fn report_overflow(&self) {
+        tracing::error!(
+            event = "gateway.backlog_too_large",
+            site = %self.site,
+            limit = MAX_INDEXED_ROWS,
+            "too many unresolved conversations, pushed lists lack some until others are resolved"
+        );
     }
 
     fn update_definitions_tag(&mut self, site: &SiteConfig) {

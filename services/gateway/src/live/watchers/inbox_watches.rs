@@ -1,7 +1,9 @@
-//! Holds the latest `WatchInbox` of each connection, until the task of its site picks it up.
+//! Holds the latest `WatchInbox` of each connection and the deliveries of the couriers, until the
+//! task of their site picks them up.
 
 use crate::live::registry::ReaderConnection;
 use frontdesk_core::ids::{ConnectionId, ConversationId, SiteId};
+use frontdesk_proto::internal::ListDelivery;
 use frontdesk_proto::v1;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,6 +13,8 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 const MAX_TOUCHED_ROWS: usize = 1_000;
+/// A busy courier sends about 30 in a round. Further ones count as lost.
+const MAX_WAITING_DELIVERIES: usize = 500;
 
 /// The owner of a conversation stores read marks once a second.
 const TOUCH_DELAY: Duration = Duration::from_millis(1_500);
@@ -49,6 +53,8 @@ pub(crate) struct SiteWatches {
     pub(crate) ended: BTreeSet<ConnectionId>,
     /// With the time at which each is read again.
     pub(crate) touched_rows: BTreeMap<ConversationId, Instant>,
+    pub(crate) deliveries: Vec<ListDelivery>,
+    pub(crate) may_have_lost_delivery: bool,
     has_new_watch: Arc<Notify>,
 }
 
@@ -88,6 +94,22 @@ impl InboxWatches {
                 watches.touched_rows.insert(id, Instant::now() + TOUCH_DELAY);
             }
         });
+    }
+
+    /// Drops the delivery if the site has no task, because a new one begins by reading the desk.
+    pub(crate) fn add_delivery(&self, site: &SiteId, delivery: ListDelivery) {
+        self.with_site(site, |watches| {
+            if watches.deliveries.len() < MAX_WAITING_DELIVERIES {
+                watches.deliveries.push(delivery);
+            } else {
+                watches.may_have_lost_delivery = true;
+            }
+        });
+    }
+
+    /// Makes the task of each site ask the desk whether it has missed a change.
+    pub(crate) fn report_lost_deliveries(&self) {
+        self.0.lock().values_mut().for_each(|watches| watches.may_have_lost_delivery = true);
     }
 
     pub(crate) fn with_site<T: Default>(

@@ -119,7 +119,12 @@ impl ListIndex {
         self.sliced_until.unwrap_or(ConversationId::from_uuid(Uuid::nil()))
     }
 
-    /// Takes the answer to the latest cursor.
+    /// The index has all changes up to this time. `None` before its first answer.
+    pub fn changed_until(&self) -> Option<i64> {
+        self.changed_until
+    }
+
+    /// Takes the answer to the latest cursor, or other changes that begin at `changed_until`.
     pub fn apply_changes(&mut self, changes: ListChanges) {
         self.changed_until = Some(changes.changed_until);
         for (id, row) in changes.rows {
@@ -340,6 +345,10 @@ impl ListIndex {
         }
         keep_highest(&mut rows, size);
         rows
+    }
+
+    pub fn find_head(&self, id: ConversationId) -> Option<Seq> {
+        Some(self.rows.get(&id)?.head)
     }
 
     pub fn find_alert(&self, id: ConversationId) -> Option<AlertKind> {

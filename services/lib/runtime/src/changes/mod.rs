@@ -1,5 +1,5 @@
-//! The change feed tells all roles that a site's settings, accounts or sign-ins have changed. It
-//! names only the site and the topic, and never carries the data itself.
+//! The change feed tells all roles that a site's settings, accounts or similar data have changed.
+//! It names only the site and the topic, and never carries the data itself.
 //!
 //! Every process keeps copies of this data, because a message must not wait for the desk. But an
 //! administrator who disables an account expects it to be locked out everywhere once the page says
@@ -52,6 +52,9 @@ pub enum ChangeTopic {
     Accounts,
     /// The end of single sign-ins. It is frequent in a large team, and changes no profile.
     SignIns,
+    /// Data that gateways push to open workspaces, and that no courier sends them: team rooms,
+    /// saved views, and the companies in lists.
+    Workspaces,
     /// A topic of a newer binary, which nothing in this one reads.
     #[serde(other)]
     Unknown,

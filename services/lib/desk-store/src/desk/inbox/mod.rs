@@ -1,13 +1,17 @@
-//! Writes the rows of the lists. The courier runs these statements, and the desk reads the rows.
+//! Writes the rows of the lists, and reads them for an index. The courier runs the writes.
 
+use super::companies::COMPANY_OF_INBOX_ROW;
 use super::database::DeskDatabase;
 use super::deletions::DELETED_AT;
-use super::error::StoreResult;
+use super::error::{DeskStoreError, StoreResult};
 use super::{FeatureTables, PersonalData, Row, Statement, as_json, as_list, as_name};
 use crate::sql;
-use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::ids::{CompanyId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::inbox::{InboxRow, ListedPhase};
+use frontdesk_desk_core::inbox::{
+    InboxRow, IndexedRow, LAST_SORT_VALUE, ListChanges, ListTerm, ListedPhase,
+};
+use frontdesk_runtime::changes::ChangeTopic;
 
 pub(super) const TABLES: FeatureTables = FeatureTables {
     schema: Some(frontdesk_store::schema!("inbox")),
@@ -22,10 +26,54 @@ const RESOLVED_TERMS: &str = "FROM inbox CROSS JOIN
     /*sqlite json_each*/ /*postgres json_array_elements_text*/ (terms::json)
     WHERE conversation = ANY($1) AND phase = 'resolved'";
 
+/// `read_indexed_row` reads them after `COMPANY_OF_INBOX_ROW`.
+pub const INDEXED_ROW_COLUMNS: &str = "conversation, flags, terms, started_at, active_at,
+    -waiting_since, -due_at, -wakes_at, alerted_at, head, changed_at, alert IS NOT NULL, alert";
+
 /// The periodic repair of an index reaches further rows.
 const MAX_TOUCHED_ROWS: usize = 2_000;
 
+/// One commit of rows. It has moved the site's clock between these two times, in microseconds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct InboxWrite {
+    pub changed_after: i64,
+    pub changed_until: i64,
+    /// One of its conversations was in the inbox or snoozed before.
+    pub has_replaced_inbox_row: bool,
+}
+
 impl DeskDatabase {
+    /// `statements` must begin with those of `inbox_row_statements`.
+    pub async fn commit_inbox_rows(&self, statements: Vec<Statement>) -> StoreResult<InboxWrite> {
+        let clock = self.transaction(statements).await?.pop();
+        let mut clock =
+            clock.ok_or_else(|| DeskStoreError::Damaged("a list has no clock".into()))?;
+        Ok(InboxWrite {
+            changed_after: clock.read()?,
+            changed_until: clock.read()?,
+            has_replaced_inbox_row: clock.read()?,
+        })
+    }
+
+    /// Only the database knows which rows it has accepted, their companies and the times of their
+    /// alerts. A row that has changed again is left out, because it belongs to the later write.
+    pub async fn read_written_inbox_rows(
+        &self,
+        site: &SiteId,
+        write: InboxWrite,
+    ) -> StoreResult<ListChanges> {
+        let select = sql!(
+            "SELECT {COMPANY_OF_INBOX_ROW}, {INDEXED_ROW_COLUMNS}
+            FROM inbox /*sqlite INDEXED BY inbox_changes*/
+            WHERE site = $1 AND changed_at > $2 AND changed_at <= $3",
+            site,
+            write.changed_after,
+            write.changed_until
+        );
+        let rows = self.fetch_all(select, read_indexed_row).await?;
+        Ok(ListChanges { rows, changed_until: write.changed_until, ..ListChanges::default() })
+    }
+
     /// Makes the indexes read these visitors' unresolved rows again, and with them their company.
     pub async fn touch_inbox_rows(&self, site: &SiteId, visitors: &[VisitorId]) -> StoreResult<()> {
         let select = sql!(
@@ -36,6 +84,9 @@ impl DeskDatabase {
         );
         let mut ids: Vec<ConversationId> = self.fetch_all(select.long_read(), Row::read).await?;
         ids.truncate(MAX_TOUCHED_ROWS);
+        if ids.is_empty() {
+            return Ok(());
+        }
 
         let count = ids.len() as u64;
         let advance_clock = sql!(
@@ -51,8 +102,28 @@ impl DeskDatabase {
             as_list(ids),
             as_list(0..count)
         );
+        // No courier sends these rows, so the gateways must be told to read them.
+        let touch = touch.changing(site, ChangeTopic::Workspaces);
         self.transaction(vec![advance_clock, touch]).await.map(drop)
     }
+}
+
+pub fn read_indexed_row(row: &mut Row) -> StoreResult<(ConversationId, IndexedRow)> {
+    let company: Option<CompanyId> = row.read()?;
+    let id = row.read()?;
+    let flags = row.read()?;
+    let mut terms: Vec<ListTerm> = row.read_json()?;
+    terms.extend(company.map(ListTerm::of_company));
+
+    let mut sort_values = [0; 6];
+    for value in &mut sort_values {
+        *value = row.read::<Option<i64>>()?.unwrap_or(LAST_SORT_VALUE);
+    }
+
+    let head = row.read()?;
+    let changed_at = row.read()?;
+    let alert = row.read::<bool>()?.then(|| row.read_name()).transpose()?;
+    Ok((id, IndexedRow { flags, terms: terms.into(), sort_values, alert, head, changed_at }))
 }
 
 /// One transaction for rows of different conversations. It may be repeated, and may arrive late.
@@ -60,12 +131,19 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
     let ids = as_list(rows.iter().map(|row| row.conversation));
     let count = rows.len() as u64;
     let is_over = |row: &InboxRow| matches!(row.phase, ListedPhase::Resolved | ListedPhase::Erased);
+    // These ids are JSON, because SQLite would run the statement once for each element of a list.
     let advance_clock = sql!(
         "INSERT INTO inbox_clocks (site, changed_at) VALUES ($1, $2) ON CONFLICT (site)
-        DO UPDATE SET changed_at = greatest(inbox_clocks.changed_at + $3, excluded.changed_at)",
+        DO UPDATE SET changed_at = greatest(inbox_clocks.changed_at + $3, excluded.changed_at),
+            previous_changed_at = inbox_clocks.changed_at
+        RETURNING previous_changed_at, changed_at, EXISTS (SELECT 1 FROM inbox
+            WHERE phase IN ('inbox', 'snoozed') AND is_unresolved AND conversation = ANY(ARRAY(
+                /*sqlite SELECT unhex(value, '-') FROM json_each*/
+                /*postgres SELECT value::uuid FROM json_array_elements_text*/ ($4::text::json))))",
         site,
         now.as_millis() * 1_000 + count,
-        count
+        count,
+        as_json(&Vec::from_iter(rows.iter().map(|row| row.conversation)))
     );
 
     // With a join, PostgreSQL would read the whole table unless it is very large.

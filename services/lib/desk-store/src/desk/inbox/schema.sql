@@ -2,7 +2,9 @@
 -- the order of their times.
 CREATE TABLE inbox_clocks (
     site text PRIMARY KEY REFERENCES sites (id),
-    changed_at bigint NOT NULL
+    changed_at bigint NOT NULL,
+    -- The value before the courier's last write. `RETURNING` could not return it otherwise.
+    previous_changed_at bigint NOT NULL DEFAULT 0
 );
 
 -- One `InboxRow` for each conversation. `terms` is JSON. `changed_at` is in microseconds, and unique
