@@ -1,7 +1,7 @@
 //! The role `courier`: it follows conversations and runs everything that talks to the outside.
 //!
-//! `follow` calls subscribers with the events after their stored cursors. The jobs build on it,
-//! and `service` lists them. Chats never wait for this role.
+//! `follow` calls subscribers with the events of all conversations. The jobs build on it, and
+//! `service` lists them. Chats never wait for this role.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 

@@ -11,7 +11,7 @@ use crate::health::HealthMonitor;
 use crate::import::ImportSourceService;
 use crate::inbox::InboxJob;
 use crate::push::PushJob;
-use crate::reports::ReportSumRenewal;
+use crate::reports::ReportJob;
 use crate::search::SearchService;
 use crate::voice::VoiceJob;
 use crate::webhooks::WebhookService;
@@ -54,7 +54,7 @@ pub fn start_courier(
         Arc::new(AssistantJob { context: context.clone(), sender: webhooks.sender.clone() }),
         Arc::new(VoiceJob { context: context.clone(), client: client.clone() }),
         search.clone(),
-        Arc::new(ReportSumRenewal(context.clone())),
+        Arc::new(ReportJob(context.clone())),
         Arc::new(InboxJob(context.clone())),
         outgoing_email.clone(),
         incoming_email.clone(),
@@ -94,7 +94,7 @@ impl RunningCourier {
         self.follower.clone()
     }
 
-    /// Gives running deliveries a moment to finish, and stores their cursors.
+    /// Gives running deliveries a moment to finish, and stores the position.
     pub async fn stop(self) {
         self.follower.stop_following().await;
     }

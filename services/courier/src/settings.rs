@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::num::NonZeroU8;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 /// At half a second each, they send 16 emails a second.
 const DEFAULT_SMTP_CONNECTIONS: NonZeroU8 = NonZeroU8::new(8).expect("8 is not 0");
@@ -14,9 +15,9 @@ const DEFAULT_SMTP_CONNECTIONS: NonZeroU8 = NonZeroU8::new(8).expect("8 is not 0
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CourierSettings {
-    /// Seconds between two checks for new events, 1–3,600. Email sees the messages of an open chat
-    /// within this time. Webhooks and search do not wait for the check, nor do answers to a visitor
-    /// who has left contact details or written by email.
+    /// Seconds for which the messages of a live chat gather before email and the order of lists see
+    /// them, 1–3,600. Webhooks do not wait, nor do answers to a visitor who has left. Health checks the
+    /// processing of each site at the same interval.
     pub check_secs: u64,
     /// Seconds between two looks at the page Health, 1–3,600. Administrators get a notice about a
     /// problem that has lasted this long.
@@ -63,6 +64,10 @@ pub struct CourierSettings {
 }
 
 impl CourierSettings {
+    pub(crate) fn check_interval(&self) -> Duration {
+        Duration::from_secs(self.check_secs.clamp(1, 3_600))
+    }
+
     pub(crate) fn url_for_links(&self) -> Option<&str> {
         let dev_url = || self.dev_url.as_ref()?.get().map(String::as_str);
         Some(self.public_url.as_str()).filter(|url| !url.is_empty()).or_else(dev_url)

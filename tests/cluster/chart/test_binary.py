@@ -116,7 +116,7 @@ class RenderedSettings(unittest.TestCase):
         roles = ("gateway", "sessions", "queueing", "routing", "desk", "courier")
         allowed_sections = {f"run_{role}": {role} for role in roles} | {"run_assistant": {"courier"}}
         # Only gateways read these settings there.
-        allowed_sections["collect_process_info"] = {"gateway"}
+        allowed_sections |= {"collect_process_info": {"gateway"}, "serve_clients": {"gateway"}}
         all_used_sections = set()
         for file in (chart.REPOSITORY_FOLDER / "services/node/src/cluster").glob("*.rs"):
             for function in re.split(r"\bfn ", file.read_text()):

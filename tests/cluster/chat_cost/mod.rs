@@ -163,9 +163,7 @@ impl QuietDesk {
     /// Also waits for the work that the courier has put off.
     async fn wait_for_all_work(&mut self) -> WorkCounts {
         let cluster = &self.cluster;
-        let has_no_due_work = || async move {
-            (!has_rows(cluster, "subscribers WHERE due_at IS NOT NULL")).then_some(())
-        };
+        let has_no_due_work = || async move { (!has_rows(cluster, "cursors")).then_some(()) };
         self.agent
             .read_frames_until(wait_until("the courier has no due work", has_no_due_work))
             .await;

@@ -15,9 +15,10 @@ use crate::CourierContext;
 use crate::actions::ActionRunner;
 use crate::follow::{
     BatchOutcome, CourierJob, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+    WorkPlace,
 };
 use crate::signed_requests::WebhookSender;
-use frontdesk_core::conversation::{AssistantReply, Command, CommandEnvelope};
+use frontdesk_core::conversation::{AssistantReply, Command, CommandEnvelope, ConversationSummary};
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;
@@ -56,13 +57,18 @@ struct AssistantSubscriber {
     matching: SharedMatching,
 }
 
+fn asks_for_assistant(summary: &ConversationSummary) -> bool {
+    summary.request.assistant_turn().is_some() || summary.confirmed_action().is_some()
+}
+
 #[async_impl]
 impl Subscriber for AssistantSubscriber {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {
             name: "assistant".into(),
             kind: "assistant",
-            pace: Pace::ForAssistant,
+            pace: Pace::OnChange,
+            runs_in: WorkPlace::ConversationOwner,
             start: SubscriberStart::WhenAdded,
             // Most of them wait for a model: 60 turns a second, of 4 s each.
             max_concurrency: 256,
@@ -70,7 +76,16 @@ impl Subscriber for AssistantSubscriber {
     }
 
     async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
-        let EventBatch { site, summary, .. } = batch;
+        if !asks_for_assistant(&batch.summary) {
+            return BatchOutcome::done(batch);
+        }
+
+        // The batch may lack the last reply, and the shop or the model must not be called again.
+        let summary = &match self.context.find_summary(batch.summary.id).await {
+            Ok(Some(summary)) => summary,
+            other => return BatchOutcome::done_or_retried(batch, other.map(drop)),
+        };
+        let site = &batch.site;
         if let Some(pending) = summary.confirmed_action() {
             let runner =
                 ActionRunner { context: &self.context, sender: &self.sender, site, summary };

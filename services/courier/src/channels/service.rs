@@ -4,7 +4,7 @@ use super::channel::{Channel, UNREADABLE_SECRETS, subscriber_name};
 use super::incoming::count_item;
 use crate::follow::{
     BatchOutcome, CourierJob, EventBatch, FailureStreak, NextCall, Pace, Subscriber,
-    SubscriberProfile, SubscriberStart,
+    SubscriberProfile, SubscriberStart, WorkPlace,
 };
 use frontdesk_core::conversation::{Event, EventBody, StaffOpening};
 
@@ -290,7 +290,8 @@ impl Subscriber for ChannelSubscriber {
         SubscriberProfile {
             name: subscriber_name(&self.1.name),
             kind: "channel",
-            pace: Pace::Lazy,
+            pace: Pace::OnChange,
+            runs_in: WorkPlace::SiteOwner,
             start: SubscriberStart::At(self.1.created_at),
             max_concurrency: 16,
         }

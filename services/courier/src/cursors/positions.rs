@@ -90,7 +90,8 @@ impl CourierStore {
     ) -> StoreResult<u64> {
         let rows = self.list_positions().await?;
         let generation = rows.first().map_or(1, |newest| newest.generation + 1);
-        let overlapping = rows.iter().filter(|row| !row.is_closed && !row.shards.is_disjoint(shards));
+        let overlapping =
+            rows.iter().filter(|row| !row.is_closed && !row.shards.is_disjoint(shards));
 
         // The insert goes first, because its key lets only one claim at a time close rows.
         let mut statements = vec![sql!(

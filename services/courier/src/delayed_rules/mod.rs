@@ -9,7 +9,7 @@ mod tests;
 
 use crate::follow::{
     BatchOutcome, CourierJob, EventBatch, NextCall, Pace, SUBSCRIBER_BACKOFF, Subscriber,
-    SubscriberProfile, SubscriberStart,
+    SubscriberProfile, SubscriberStart, WorkPlace,
 };
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationPhase, ConversationSummary,
@@ -147,7 +147,8 @@ impl Subscriber for DelayedRuleSubscriber {
         SubscriberProfile {
             name: "delayed-rules".into(),
             kind: "rules",
-            pace: Pace::Lazy,
+            pace: Pace::OnChange,
+            runs_in: WorkPlace::ConversationOwner,
             start: self.start,
             max_concurrency: MAX_CONCURRENT_PROPOSALS,
         }

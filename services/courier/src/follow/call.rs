@@ -37,7 +37,9 @@ impl SubscriberCaller {
             Some(page) => (cursor, page),
             None => match self.read_from_cursor(&subscription, cursor.clone()).await {
                 Ok(found) => found,
-                Err(error) => return Some(self.handle_read_error(&subscription, cursor, error).await),
+                Err(error) => {
+                    return Some(self.handle_read_error(&subscription, cursor, error).await);
+                }
             },
         };
 
@@ -60,7 +62,10 @@ impl SubscriberCaller {
         let now = self.context.clock.now();
         let outcome = outcome.unwrap_or_else(|_| BatchOutcome {
             cursor: batch.cursor,
-            next: NextCall::Retry { at: now, error: Problem::without_code("no result within 5 minutes") },
+            next: NextCall::Retry {
+                at: now,
+                error: Problem::without_code("no result within 5 minutes"),
+            },
         });
 
         count_batch(subscription.profile.kind, outcome_label(&outcome.next));
@@ -78,10 +83,15 @@ impl SubscriberCaller {
         let is_undone_import = summary.ticket.import.as_ref().is_some_and(|mark| mark.is_undone);
         if summary.erased
             && !is_undone_import
-            && let Err(error) = self.context.store.erase_courier_data(&summary.site, summary.id).await
+            && let Err(error) =
+                self.context.store.erase_courier_data(&summary.site, summary.id).await
         {
             tracing::debug!(%error, "failed to erase a conversation again, retrying");
-            return postpone_cursor(result.cursor, self.context.clock.now(), PAUSE_WHILE_UNAVAILABLE);
+            return postpone_cursor(
+                result.cursor,
+                self.context.clock.now(),
+                PAUSE_WHILE_UNAVAILABLE,
+            );
         }
         result
     }
@@ -94,7 +104,8 @@ impl SubscriberCaller {
         let conversation = cursor.conversation;
         if cursor.attempts > 0 {
             // A retry may wait long for its turn, and an operator may skip its event meanwhile.
-            let rows = self.context.store.find_cursors(&[subscription.cursor_key(conversation)]).await?;
+            let rows =
+                self.context.store.find_cursors(&[subscription.cursor_key(conversation)]).await?;
             if let Some(row) = rows.into_values().find(|row| row.revision != cursor.revision) {
                 cursor = cursor.merged_with_row(row);
             }
@@ -119,7 +130,10 @@ impl SubscriberCaller {
             let left_out = page.events.drain(..first_wanted.unwrap_or(page.events.len()));
             seq = left_out.map(|event| event.seq).max().unwrap_or(seq);
             if first_wanted.is_some() || !page.has_more {
-                return Ok((SubscriberCursor { seq, replay_from: None, ..without_failure(cursor) }, page));
+                return Ok((
+                    SubscriberCursor { seq, replay_from: None, ..without_failure(cursor) },
+                    page,
+                ));
             }
         }
     }
@@ -195,7 +209,8 @@ pub(super) fn postpone_cursor(
     now: Timestamp,
     pause: Duration,
 ) -> CallResult {
-    let cursor = SubscriberCursor { due_at: Some(now + Millis::from(with_jitter(pause))), ..cursor };
+    let cursor =
+        SubscriberCursor { due_at: Some(now + Millis::from(with_jitter(pause))), ..cursor };
     CallResult { cursor, keeps_due_time: true, read_summary: None }
 }
 

@@ -55,7 +55,8 @@ impl CallTasks {
 
         let abort = tasks::spawn_in_set(&mut self.tasks, "courier.call", async move {
             let subscription = call.subscription.clone();
-            let _permit = cancelled.run_until_cancelled(subscription.call_permits.acquire()).await?;
+            let _permit =
+                cancelled.run_until_cancelled(subscription.call_permits.acquire()).await?;
             call.pushed = call.pushed.filter(|_| planned_at.elapsed() <= MAX_AGE_OF_PUSH);
             caller.call_subscriber(call).await
         });
@@ -75,7 +76,9 @@ impl CallTasks {
         let others = std::iter::from_fn(|| self.tasks.try_join_next_with_id());
         for ended in std::iter::once(first).chain(others) {
             let id = ended.as_ref().map_or_else(JoinError::id, |(id, _)| *id);
-            let Some(CallTask { subscription, cursor, .. }) = self.started.remove(&id) else { continue };
+            let Some(CallTask { subscription, cursor, .. }) = self.started.remove(&id) else {
+                continue;
+            };
             let conversation = cursor.conversation;
             let result = match ended {
                 Ok((_, result)) => result,
@@ -94,7 +97,11 @@ impl CallTasks {
     }
 
     /// Ends the calls of these shards, also the planned ones. Their unfinished cursors stay due.
-    pub(super) async fn stop_calls(&mut self, shards: &BTreeSet<ShardId>, cursors: &mut OpenCursors) {
+    pub(super) async fn stop_calls(
+        &mut self,
+        shards: &BTreeSet<ShardId>,
+        cursors: &mut OpenCursors,
+    ) {
         let deadline = Instant::now() + CALL_STOP_GRACE;
         let is_leaving = |subscription: &Subscription, cursor: &SubscriberCursor| {
             shards.contains(&subscription.shard_of_cursor(cursor.conversation))

@@ -87,7 +87,8 @@ impl Follower {
                 task.spawn_isolated("courier.singleton", run);
                 task
             };
-            running.singletons = self.deps.sites.jobs.iter().cloned().map(start_singleton).collect();
+            running.singletons =
+                self.deps.sites.jobs.iter().cloned().map(start_singleton).collect();
         }
         self.update_site_tasks(&mut running);
     }
@@ -104,7 +105,8 @@ impl Follower {
     async fn publish_gauges(&self) {
         let StreamDeps { context, sites, link, .. } = &self.deps;
         loop {
-            let owned = sites.list_sites().into_iter().filter(|site| self.owns_site(&site.config.id));
+            let owned =
+                sites.list_sites().into_iter().filter(|site| self.owns_site(&site.config.id));
             let subscriptions = Vec::from_iter(owned.flat_map(|site| site.subscriptions.clone()));
             publish_backlog_gauges(&subscriptions, &link.status.borrow(), context.clock.now());
             drop(subscriptions);
@@ -135,7 +137,10 @@ impl Follower {
             running.sites.entry(site.config.id.clone()).or_insert_with(|| {
                 let task = Supervisor::new();
                 let state = (self.deps.clone(), site.config.id.clone());
-                task.spawn_isolated("courier.site", with_clone(&state, |(deps, id)| run_site(deps, id)));
+                task.spawn_isolated(
+                    "courier.site",
+                    with_clone(&state, |(deps, id)| run_site(deps, id)),
+                );
                 task
             });
         }
@@ -175,8 +180,12 @@ impl ShardHost for Follower {
     async fn release_shards(&self, shards: &[ShardId]) {
         let tasks = self.remove_shards(shards);
         let link = &self.deps.link;
-        let released = link.wait_for_status(|status| !shards.iter().any(|s| status.shards.contains(s)));
+        let released =
+            link.wait_for_status(|status| !shards.iter().any(|s| status.shards.contains(s)));
         // The next owner repeats the work that is not stored by then.
-        let _ = tokio::join!(timeout(STOP_GRACE, released), join_all(tasks.iter().map(Supervisor::stop)));
+        let _ = tokio::join!(
+            timeout(STOP_GRACE, released),
+            join_all(tasks.iter().map(Supervisor::stop))
+        );
     }
 }

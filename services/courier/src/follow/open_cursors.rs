@@ -113,10 +113,10 @@ impl OpenConversation {
         subscription: &Arc<Subscription>,
         cursor: SubscriberCursor,
         may_have_row: bool,
-    ) {
+    ) -> &mut OpenCursor {
         // A removed subscriber of the same name would write the same row.
         self.cursors.retain(|open| open.subscription.profile.name != subscription.profile.name);
-        self.cursors.push(OpenCursor {
+        self.cursors.push_mut(OpenCursor {
             subscription: subscription.clone(),
             shard: subscription.shard_of_cursor(cursor.conversation),
             cursor,
@@ -124,7 +124,7 @@ impl OpenConversation {
             news_due_at: None,
             may_have_row,
             is_changed: false,
-        });
+        })
     }
 }
 
@@ -149,7 +149,8 @@ impl CallLoad {
         }
 
         let limit = subscription.profile.max_concurrency + MAX_WAITING_CALLS;
-        if self.backlogs.contains_key(&subscription.id) || self.count_running(subscription) >= limit {
+        if self.backlogs.contains_key(&subscription.id) || self.count_running(subscription) >= limit
+        {
             self.backlogs.insert(subscription.id, subscription.clone());
         } else {
             self.start_call(open, pushed);
@@ -217,7 +218,8 @@ impl OpenCursors {
                 open.add_cursor(subscription, cursor, false);
             }
 
-            if open.find_cursor(subscription.id).is_some_and(|open| open.cursor.head >= entry.after) {
+            if open.find_cursor(subscription.id).is_some_and(|open| open.cursor.head >= entry.after)
+            {
                 self.raise_head(&entry, subscription, now);
             } else {
                 needs_log |= self.delay_of_entry(&entry, subscription) == Some(Millis::ZERO);
@@ -248,7 +250,7 @@ impl OpenCursors {
                     head: entry.after,
                     ..row
                 });
-                open.add_cursor(subscription, cursor, has_row);
+                open.add_cursor(subscription, cursor, has_row).is_changed = has_row;
             }
             self.raise_head(entry, subscription, now);
         }
@@ -265,7 +267,9 @@ impl OpenCursors {
         let due_at = self.delay_of_entry(entry, subscription).map(|delay| now + delay);
         let Some(conversation) = self.conversations.get_mut(&entry.conversation) else { return };
         let mut cursors = conversation.cursors.iter_mut();
-        let Some(open) = cursors.find(|open| open.subscription.id == subscription.id) else { return };
+        let Some(open) = cursors.find(|open| open.subscription.id == subscription.id) else {
+            return;
+        };
         if open.cursor.head >= entry.head {
             return;
         }
@@ -280,10 +284,12 @@ impl OpenCursors {
     /// `None` if the subscriber does not want these events.
     fn delay_of_entry(&self, entry: &LogEntry, subscription: &Subscription) -> Option<Millis> {
         let chats = self.conversations.len() as u64;
-        let grow = |delay: Millis, per_chat| delay.max(Millis::new(chats * per_chat).min(LONGEST_DELAY));
+        let grow =
+            |delay: Millis, per_chat| delay.max(Millis::new(chats * per_chat).min(LONGEST_DELAY));
         let is_without_email = || {
             let open = self.conversations.get(&entry.conversation);
-            open.and_then(|open| open.pushed.latest_summary()).is_some_and(|s| !s.may_concern_email())
+            open.and_then(|open| open.pushed.latest_summary())
+                .is_some_and(|s| !s.may_concern_email())
         };
 
         match (subscription.profile.pace, entry.kind) {
@@ -345,7 +351,9 @@ impl OpenCursors {
 
         let changed = self.changed.iter().filter_map(|id| self.conversations.get(id));
         let unsaved = changed.flat_map(|open| &open.cursors).filter(|open| open.is_unsaved());
-        unsaved.map(|open| (open.subscription.cursor_key(open.cursor.conversation), &open.cursor)).collect()
+        unsaved
+            .map(|open| (open.subscription.cursor_key(open.cursor.conversation), &open.cursor))
+            .collect()
     }
 
     pub(super) fn mark_saved(&mut self) {

@@ -28,8 +28,13 @@ impl ConversationPage {
     /// `None` if an event cannot be decoded. The read of the journal then names the error.
     pub(super) fn of_pushed_events(tail: ConversationTail) -> Option<Self> {
         let events = tail.events.iter();
-        let events = events.map(|one| decode_event(&one.encoded_event, one.previous_public_seq).ok());
-        Some(Self { events: events.collect::<Option<_>>()?, summary: tail.summary, has_more: false })
+        let events =
+            events.map(|one| decode_event(&one.encoded_event, one.previous_public_seq).ok());
+        Some(Self {
+            events: events.collect::<Option<_>>()?,
+            summary: tail.summary,
+            has_more: false,
+        })
     }
 }
 

@@ -4,7 +4,7 @@ use frontdesk_rpc::ApiError;
 use frontdesk_runtime::Backoff;
 use std::time::Duration;
 
-/// The roles of a cluster start in any order, so the failures of the first minute are no news.
+/// The roles of a cluster start in any order, so the first failures are no news.
 const FAILURES_BEFORE_WARNING: u32 = 12;
 const STREAK_BACKOFF: Backoff =
     Backoff::doubling(Duration::from_millis(500), Duration::from_secs(8)).with_jitter(0.8..1.0);

@@ -30,8 +30,9 @@ pub(super) async fn scan_next_page(
     let changed_since = if lists_changed { reached.max(from) } else { reached };
     let start = ConversationPageStart { changed_since, after_id };
     let sessions = &context.sessions;
-    let page =
-        sessions.list_changed_conversation_summaries(list_of, start, CONVERSATIONS_PER_PAGE).await?;
+    let page = sessions
+        .list_changed_conversation_summaries(list_of, start, CONVERSATIONS_PER_PAGE)
+        .await?;
 
     // The first stage has listed the live chats whose summary has changed in time.
     let found = page.summaries.iter().filter(|one| {
@@ -57,7 +58,8 @@ pub(super) async fn rewind_site(
     let mut progress = ScanProgress::default();
     let mut count = 0;
     while progress.stage != ScanStage::Listed {
-        let (conversations, next) = scan_next_page(context, &site.config.id, from, progress).await?;
+        let (conversations, next) =
+            scan_next_page(context, &site.config.id, from, progress).await?;
         let mut rewinds = Vec::new();
         for subscription in &site.subscriptions {
             let from = match subscription.profile.start {

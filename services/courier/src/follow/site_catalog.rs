@@ -69,7 +69,10 @@ impl SiteCatalog {
         };
         let versions = BTreeMap::from_iter(versions);
         let compared = only.cloned().unwrap_or_else(|| self.sites.lock().keys().cloned().collect());
-        compared.iter().filter(|id| !versions.contains_key(*id)).for_each(|id| self.remove_site(id));
+        compared
+            .iter()
+            .filter(|id| !versions.contains_key(*id))
+            .for_each(|id| self.remove_site(id));
 
         let mut unreadable = Vec::new();
         for (id, version) in versions {
@@ -124,7 +127,10 @@ impl SiteCatalog {
 
         let site = Arc::new(FollowedSite { version, config, subscriptions, read_permits });
         let mut sites = self.sites.lock();
-        sites.entry(id.clone()).or_insert_with(|| watch::Sender::new(site.clone())).send_replace(site);
+        sites
+            .entry(id.clone())
+            .or_insert_with(|| watch::Sender::new(site.clone()))
+            .send_replace(site);
         Ok(())
     }
 
@@ -136,12 +142,15 @@ impl SiteCatalog {
         wanted: &BTreeMap<String, Arc<dyn Subscriber>>,
     ) -> StoreResult<BTreeMap<String, Timestamp>> {
         let stored = self.store.list_subscriptions(id).await?;
-        let mut starts = BTreeMap::from_iter(stored.into_iter().map(|one| (one.name, one.starts_at)));
+        let mut starts =
+            BTreeMap::from_iter(stored.into_iter().map(|one| (one.name, one.starts_at)));
 
         let missing = wanted.iter().filter(|(name, _)| !starts.contains_key(*name));
         let added = Vec::from_iter(missing.map(|(name, one)| match one.profile().start {
             SubscriberStart::At(time) => (name.as_str(), time),
-            SubscriberStart::Beginning | SubscriberStart::WhenAdded => (name.as_str(), Timestamp::ZERO),
+            SubscriberStart::Beginning | SubscriberStart::WhenAdded => {
+                (name.as_str(), Timestamp::ZERO)
+            }
         }));
         if !added.is_empty() {
             self.store.add_subscriptions(id, &added).await?;

@@ -72,7 +72,10 @@ async fn keep_removing_subscriptions(deps: &StreamDeps, mut updates: SiteUpdates
     }
 }
 
-async fn remove_former_subscriptions(deps: &StreamDeps, site: &FollowedSite) -> Result<(), ApiError> {
+async fn remove_former_subscriptions(
+    deps: &StreamDeps,
+    site: &FollowedSite,
+) -> Result<(), ApiError> {
     let store = &deps.context.store;
     let id = &site.config.id;
     let mut former = store.list_subscriptions(id).await?;
@@ -122,7 +125,9 @@ async fn advance_replays(deps: &StreamDeps, id: &SiteId) -> Result<bool, ApiErro
     let Some(site) = deps.sites.find_site(id) else { return Ok(false) };
     let mut has_replay = false;
     for stored in deps.context.store.list_subscriptions(id).await? {
-        if let Some((subscription, replay)) = site.find_subscription(&stored.name).zip(stored.replay) {
+        if let Some((subscription, replay)) =
+            site.find_subscription(&stored.name).zip(stored.replay)
+        {
             advance_replay(deps, subscription, replay).await?;
             has_replay = true;
         }

@@ -107,25 +107,26 @@ struct StreamReader {
 pub(super) async fn follow_stream(deps: StreamDeps) {
     let mut reader = StreamReader::new(deps.clone());
     let mut failures = FailureStreak::default();
+    let mut cause = WorkCause::Periodic;
     loop {
         let started = Instant::now();
-        let pause = match WorkCause::Periodic.apply_to(reader.run_round()).await {
+        let failure = match cause.apply_to(reader.run_round()).await {
             Ok(()) => None,
-            Err(RoundError::Failed(error)) => Some(failures.record_failure("stream", &error)),
+            Err(RoundError::Failed(error)) => Some(error),
             Err(RoundError::Outdated(error)) => {
                 reader.calls.stop_calls(&ShardId::all().collect(), &mut reader.cursors).await;
                 reader = StreamReader::new(deps.clone());
-                Some(failures.record_failure("stream", &error))
+                Some(error)
             }
         };
 
-        if let Some(pause) = pause {
-            let next_round = Instant::now() + pause.min(LONGEST_PAUSE_AFTER_FAILURE);
-            reader.work_until_round(next_round, next_round).await;
+        cause = if let Some(error) = failure {
+            let pause = failures.record_failure("stream", &error).min(LONGEST_PAUSE_AFTER_FAILURE);
+            reader.work_until_round(Instant::now() + pause, Instant::now()).await
         } else {
             failures.reset();
-            reader.work_until_round(Instant::now() + SHORT_INTERVAL, started + ROUND_INTERVAL).await;
-        }
+            reader.work_until_round(Instant::now() + SHORT_INTERVAL, started + ROUND_INTERVAL).await
+        };
     }
 }
 
@@ -144,17 +145,18 @@ impl StreamReader {
     }
 
     /// Handles pushes and ended calls. Returns at `latest`, or from `earliest` on if a round would
-    /// let a subscriber go on.
-    async fn work_until_round(&mut self, earliest: Instant, latest: Instant) {
+    /// let a subscriber go on. Only the first is periodic work.
+    async fn work_until_round(&mut self, earliest: Instant, latest: Instant) -> WorkCause {
         let link = self.deps.link.clone();
         let mut needs_log = false;
         loop {
             self.calls.start_planned_calls(&mut self.cursors);
             let is_urgent = needs_log || !self.cursors.list_backlogs_with_room().is_empty();
+            let round_at = if is_urgent { earliest } else { latest.max(earliest) };
             tokio::select! {
                 biased;
-                () = link.ownership_change.notified() => return,
-                () = sleep_until(if is_urgent { earliest } else { latest.max(earliest) }) => return,
+                () = link.ownership_change.notified() => return WorkCause::Periodic,
+                () = sleep_until(round_at) => return WorkCause::periodic_if(!is_urgent),
                 () = link.wait_for_commits() => needs_log |= self.add_pushed_commits(),
                 Some(ended) = self.calls.wait_for_ended_call() => {
                     self.calls.record_ended_calls(ended, &mut self.cursors).await;
@@ -187,7 +189,9 @@ impl StreamReader {
     ) -> Vec<Arc<Subscription>> {
         let Some(site) = self.deps.sites.find_site(&entry.site) else { return Vec::new() };
         let all = site.subscriptions.iter();
-        all.filter(|one| shards.contains(&one.shard_of_cursor(entry.conversation))).cloned().collect()
+        all.filter(|one| shards.contains(&one.shard_of_cursor(entry.conversation)))
+            .cloned()
+            .collect()
     }
 
     fn list_owned_shards(&self) -> BTreeSet<ShardId> {
@@ -199,7 +203,8 @@ impl StreamReader {
         if self.claimed.as_ref().map_or(!owned.is_empty(), |claimed| claimed.shards != owned) {
             self.release_other_shards(&owned).await?;
             // Memory is saved, and would be of no use without its claim.
-            let outdated = |(RoundError::Failed(e) | RoundError::Outdated(e))| RoundError::Outdated(e);
+            let outdated =
+                |(RoundError::Failed(e) | RoundError::Outdated(e))| RoundError::Outdated(e);
             self.claim_shards(owned).await.map_err(outdated)?;
         }
 
@@ -208,6 +213,7 @@ impl StreamReader {
             Err(error @ RoundError::Outdated(_)) => return Err(error),
             read => read,
         };
+        self.calls.start_planned_calls(&mut self.cursors);
         self.save_progress().await?;
         self.start_due_rows().await?;
 
@@ -303,7 +309,8 @@ impl StreamReader {
         let position = claimed.position.clone();
 
         let LogRead { entries, end } = self.read_log(&position).await?;
-        let outside = || RoundError::Outdated(ApiError::unavailable("the position has left the log"));
+        let outside =
+            || RoundError::Outdated(ApiError::unavailable("the position has left the log"));
         let mut entries = entries.ok_or_else(outside)?;
         // The pushes that have arrived meanwhile save reads of the journal.
         self.add_pushed_commits();
@@ -329,7 +336,9 @@ impl StreamReader {
         loop {
             let page = context.sessions.read_commit_log(&end.log).await?;
             if *self.database_run.get_or_insert(page.database_run) != page.database_run {
-                return Err(RoundError::Outdated(ApiError::unavailable("the journal has restarted")));
+                return Err(RoundError::Outdated(ApiError::unavailable(
+                    "the journal has restarted",
+                )));
             }
 
             end.log = page.end;
@@ -359,11 +368,13 @@ impl StreamReader {
         let sites = BTreeSet::from_iter(entries.iter().map(|entry| entry.site.clone()));
         self.refresh_sites(Some(&sites), position.read_at - LATE_COMMIT_MARGIN).await?;
 
-        let subscribed =
-            Vec::from_iter(entries.iter().map(|entry| (entry, self.list_subscriptions(entry, shards))));
+        let subscribed = Vec::from_iter(
+            entries.iter().map(|entry| (entry, self.list_subscriptions(entry, shards))),
+        );
         let mut missing = Vec::new();
         for (LogEntry { conversation, .. }, subscriptions) in &subscribed {
-            let new = subscriptions.iter().filter(|one| !self.cursors.has_cursor(*conversation, one.id));
+            let new =
+                subscriptions.iter().filter(|one| !self.cursors.has_cursor(*conversation, one.id));
             missing.extend(new.map(|one| one.cursor_key(*conversation)));
         }
         let mut stored = self.deps.context.store.find_cursors(&missing).await?;
@@ -423,7 +434,8 @@ impl StreamReader {
         let from = searched_until.min(now) - DUE_SEARCH_OVERLAP;
         for (site, name) in context.store.list_due_subscribers(from, now).await? {
             let site = sites.find_site(&site);
-            if let Some(subscription) = site.as_ref().and_then(|site| site.find_subscription(&name)) {
+            if let Some(subscription) = site.as_ref().and_then(|site| site.find_subscription(&name))
+            {
                 self.cursors.note_due_rows(subscription);
             }
         }
@@ -435,7 +447,8 @@ impl StreamReader {
         for (subscription, limit) in self.cursors.list_backlogs_with_room() {
             let Subscription { site, profile, .. } = &*subscription;
             let shards = Some(&claimed.shards);
-            let due = context.store.list_due_cursors(site, &profile.name, shards, now, limit as u32);
+            let due =
+                context.store.list_due_cursors(site, &profile.name, shards, now, limit as u32);
             let rows = due.await?;
             let has_more = rows.len() >= limit;
             self.cursors.add_due_rows(&subscription, rows, has_more);

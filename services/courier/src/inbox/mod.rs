@@ -1,5 +1,5 @@
-//! The subscriber that keeps the lists, the customers and the sums of reports current. They share one
-//! cursor, and many conversations share one commit.
+//! The subscriber that keeps the lists and the customers current. Many conversations share one
+//! commit.
 
 mod linked_rows;
 mod publishing;
@@ -8,7 +8,7 @@ mod split_addresses;
 use crate::CourierContext;
 use crate::follow::{
     BatchOutcome, CallGroup, CourierJob, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
-    SubscriberStart,
+    SubscriberStart, WorkPlace,
 };
 use frontdesk_core::cluster::commit_log::LogEntry;
 use frontdesk_core::conversation::ConversationSummary;
@@ -17,7 +17,7 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::inbox::InboxRow;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_core::work_alerts::next_alert_at;
-use frontdesk_desk_store::desk::{ReportShare, inbox_row_statements, report_share_statements};
+use frontdesk_desk_store::desk::inbox_row_statements;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::ConversationFilter;
@@ -25,15 +25,19 @@ use linked_rows::{bring_linked_in_step, write_linked_rows};
 use publishing::{commit_and_publish_rows, publish_chat_heads};
 use split_addresses::correct_split_addresses;
 use std::sync::Arc;
+use std::time::Duration;
 
 const SUBSCRIBER_NAME: &str = "inbox";
 const CONVERSATIONS_AT_ONCE: usize = 128;
+/// A busy site commits its lists only this often.
+const WRITE_INTERVAL: Duration = Duration::from_millis(150);
 
 pub(crate) struct InboxJob(pub(crate) CourierContext);
 
 impl CourierJob for InboxJob {
     fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
-        vec![Arc::new(InboxWriter { context: self.0.clone(), group: CallGroup::new() })]
+        let group = CallGroup::with_interval(WRITE_INTERVAL);
+        vec![Arc::new(InboxWriter { context: self.0.clone(), group })]
     }
 
     fn observe_plain_messages(&self, entries: &[LogEntry]) {
@@ -43,16 +47,12 @@ impl CourierJob for InboxJob {
 
 /// Existing rows stay until they are replaced, so lists keep working.
 pub(crate) async fn begin_rebuild(context: &CourierContext, site: &SiteId) -> Result<(), ApiError> {
-    context.store.mark_report_sums_stale(site).await?;
     context.cursors.replay_from(site, SUBSCRIBER_NAME, Timestamp::ZERO).await
 }
 
-struct CountedRow {
+struct ChangedRow {
     row: InboxRow,
     summary: Arc<ConversationSummary>,
-    shares: Vec<ReportShare>,
-    /// An earlier call may have stored the shares up to this event.
-    cursor: Seq,
     /// Plain messages have followed the stored summary.
     has_outdated_wait: bool,
 }
@@ -60,14 +60,13 @@ struct CountedRow {
 /// Belongs to one site.
 struct InboxWriter {
     context: CourierContext,
-    group: CallGroup<CountedRow>,
+    group: CallGroup<ChangedRow>,
 }
 
 impl InboxWriter {
     async fn write_batch(&self, batch: &EventBatch) -> Result<(), ApiError> {
-        // A conversation must be listed even while these three fail.
+        // A conversation must be listed even while these two fail.
         let linked = crate::customers::link_conversation(&self.context, batch).await;
-        let counted = crate::reports::count_conversation(&self.context, batch).await;
         let group = Box::pin(bring_linked_in_step(&self.context, &batch.summary)).await;
 
         let mut row = InboxRow::of_summary(&batch.summary, batch.now);
@@ -79,11 +78,10 @@ impl InboxWriter {
             (row.head, row.active_at) = (last.seq, last.at);
         }
 
-        let shares = counted.clone().unwrap_or_default();
         let has_outdated_wait = row.head > batch.summary.head_seq;
         let summary = batch.summary.clone();
-        let item = CountedRow { row, summary, shares, cursor: batch.cursor, has_outdated_wait };
-        let write_all = |items: Vec<CountedRow>| self.write_rows(&batch.site.id, items);
+        let item = ChangedRow { row, summary, has_outdated_wait };
+        let write_all = |items: Vec<ChangedRow>| self.write_rows(&batch.site.id, items);
         if batch.cursor == Seq::ZERO || !batch.has_more {
             self.group.join(batch.summary.id, item, write_all).await?;
         }
@@ -91,14 +89,11 @@ impl InboxWriter {
         let group = group?;
         let corrected = Box::pin(correct_split_addresses(&self.context, batch, &group)).await;
         Box::pin(write_linked_rows(&self.context, &batch.summary, group)).await?;
-        counted
-            .and(linked)
-            .and(corrected)
-            .and(crate::channels::fail_new_answers(&self.context, batch).await)
+        linked.and(corrected).and(crate::channels::fail_new_answers(&self.context, batch).await)
     }
 
     /// A failure only leaves these chats at their old places in the order by waiting time.
-    async fn update_waits(&self, site: &SiteId, items: &mut [CountedRow]) {
+    async fn update_waits(&self, site: &SiteId, items: &mut [ChangedRow]) {
         let outdated = items.iter().filter(|item| item.has_outdated_wait);
         let ids = Vec::from_iter(outdated.map(|item| item.row.conversation));
         if ids.is_empty() {
@@ -116,27 +111,12 @@ impl InboxWriter {
         }
     }
 
-    async fn write_rows(&self, site: &SiteId, mut items: Vec<CountedRow>) -> Result<(), ApiError> {
+    async fn write_rows(&self, site: &SiteId, mut items: Vec<ChangedRow>) -> Result<(), ApiError> {
         self.update_waits(site, &mut items).await;
         let summaries = Vec::from_iter(items.iter().map(|item| item.summary.clone()));
+        let rows = Vec::from_iter(items.into_iter().map(|item| item.row));
 
-        let mut rows = Vec::new();
-        let mut changed = Vec::new();
-        let mut maybe_stored = Vec::new();
-        for CountedRow { row, shares, cursor, .. } in items {
-            rows.push(row);
-            match shares.iter().any(|share| share.head <= cursor) {
-                true => maybe_stored.extend(shares),
-                false => changed.extend(shares),
-            }
-        }
-
-        let store = &self.context.store;
-        store.drop_unchanged_shares(&mut maybe_stored).await?;
-        changed.extend(maybe_stored);
-
-        let mut statements = inbox_row_statements(site, &rows, self.context.clock.now());
-        statements.extend(report_share_statements(changed));
+        let statements = inbox_row_statements(site, &rows, self.context.clock.now());
         commit_and_publish_rows(&self.context, site, statements, &rows, &summaries).await
     }
 }
@@ -148,6 +128,7 @@ impl Subscriber for InboxWriter {
             name: SUBSCRIBER_NAME.to_owned(),
             kind: SUBSCRIBER_NAME,
             pace: Pace::ForLists,
+            runs_in: WorkPlace::ConversationOwner,
             start: SubscriberStart::Beginning,
             max_concurrency: CONVERSATIONS_AT_ONCE,
         }

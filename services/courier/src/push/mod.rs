@@ -14,7 +14,7 @@ mod sender;
 use crate::CourierContext;
 use crate::follow::{
     BatchOutcome, CourierJob, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
-    SubscriberStart,
+    SubscriberStart, WorkPlace,
 };
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{QueueId, Seq, SiteId};
@@ -71,6 +71,7 @@ impl Subscriber for PushSubscriber {
             name: "push".into(),
             kind: "push",
             pace: Pace::Prompt,
+            runs_in: WorkPlace::SiteOwner,
             start: SubscriberStart::At(self.key.created_at),
             max_concurrency: MAX_CONCURRENT_CONVERSATIONS,
         }

@@ -3,6 +3,7 @@
 use crate::CourierContext;
 use crate::follow::{
     BatchOutcome, CallGroup, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+    WorkPlace,
 };
 use frontdesk_core::conversation::EventBody;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
@@ -118,7 +119,8 @@ impl Subscriber for SearchIndexer {
         SubscriberProfile {
             name: SUBSCRIBER_NAME.to_owned(),
             kind: SUBSCRIBER_NAME,
-            pace: Pace::ForSearch,
+            pace: Pace::WhenQuiet,
+            runs_in: WorkPlace::ConversationOwner,
             start: SubscriberStart::Beginning,
             max_concurrency: CONVERSATIONS_AT_ONCE,
         }

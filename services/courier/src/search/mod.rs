@@ -74,6 +74,7 @@ impl Search for SearchService {
 
     async fn rebuild_indexes(&self, site: &SiteId) -> Result<(), ApiError> {
         crate::inbox::begin_rebuild(&self.context, site).await?;
+        crate::reports::begin_rebuild(&self.context, site).await?;
         self.indexer.begin_rebuild(site).await
     }
 }

@@ -6,6 +6,7 @@ use crate::conversations::submit_unless_erased;
 use crate::files::read_file;
 use crate::follow::{
     BatchOutcome, CourierJob, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+    WorkPlace,
 };
 use frontdesk_core::conversation::{Attachment, Command, Event, EventBody};
 use frontdesk_core::ids::Seq;
@@ -49,6 +50,7 @@ impl Subscriber for VoiceJob {
             name: "voice".into(),
             kind: "voice",
             pace: Pace::Prompt,
+            runs_in: WorkPlace::SiteOwner,
             start: SubscriberStart::WhenAdded,
             // Each one may hold a recording in memory.
             max_concurrency: 4,

@@ -6,7 +6,7 @@ use super::unread_replies::{UnreadStep, find_unread_step};
 use crate::CourierContext;
 use crate::follow::{
     BatchOutcome, CallGroup, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
-    SubscriberStart,
+    SubscriberStart, WorkPlace,
 };
 use crate::signed_requests::{DeliveryError, WebhookRequest, WebhookSender};
 use frontdesk_core::conversation::{Event, EventBody};
@@ -217,6 +217,7 @@ impl Subscriber for WebhookSubscriber {
             name: subscriber_name(&self.webhook.id),
             kind: "webhook",
             pace: Pace::Prompt,
+            runs_in: WorkPlace::ConversationOwner,
             start: SubscriberStart::At(self.starts_at),
             max_concurrency: MAX_WEBHOOK_CONCURRENCY,
         }

@@ -7,6 +7,7 @@ use super::notification_texts::notification_texts;
 use super::texts::texts_for_language;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+    WorkPlace,
 };
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::email_address::EmailAddress;
@@ -40,6 +41,7 @@ impl Subscriber for NotificationSubscriber {
             name: SUBSCRIBER_NAME.into(),
             kind: SUBSCRIBER_NAME,
             pace: Pace::ForEmail,
+            runs_in: WorkPlace::SiteOwner,
             start: SubscriberStart::WhenAdded,
             max_concurrency: CONVERSATIONS_AT_ONCE,
         }

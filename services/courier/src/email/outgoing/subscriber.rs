@@ -14,6 +14,7 @@ use crate::email::status::{EmailKind, EmailProblem, EmailState, EmailStatus, ema
 use crate::event_pages::read_events_before;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+    WorkPlace,
 };
 use frontdesk_core::conversation::{
     ConversationSummary, Event, EventBody, Exchange, SENDING_PATIENCE, is_messenger,
@@ -42,6 +43,7 @@ impl Subscriber for EmailSubscriber {
             name: EMAIL_CHANNEL.into(),
             kind: "email",
             pace: Pace::ForEmail,
+            runs_in: WorkPlace::SiteOwner,
             start: SubscriberStart::WhenAdded,
             max_concurrency: CONVERSATIONS_AT_ONCE,
         }
@@ -54,6 +56,7 @@ impl Subscriber for EmailSubscriber {
             mailbox.remove_conversation_emails(batch.summary.id);
         }
         if plan_emails_of_site(&batch.site.email, &batch.summary, &batch.events).is_empty()
+            && !brings_late_address(batch)
             && find_removed_reply(&batch.summary, &batch.events).is_none()
         {
             return BatchOutcome::done(batch);
@@ -188,7 +191,8 @@ impl EmailSubscriber {
         let context = &self.0.context;
         let conversation = batch.summary.id;
         let summary = context.sessions.read_conversation_summary(conversation, None).await?;
-        let mut events = batch.events.clone();
+        let mut events = self.read_chat_before_address(batch, &summary).await?;
+        events.extend_from_slice(&batch.events);
         if summary.head_seq > batch.last_seq() {
             // The newest events, because a status is always appended at the end.
             let (newest, _) = read_events_before(context, conversation, Seq::ZERO).await?;
@@ -200,6 +204,28 @@ impl EmailSubscriber {
             }));
         }
         Ok((summary, events))
+    }
+
+    /// The replies in a chat without an address cause no email, so the cursor passes them. Those that
+    /// are still unread must leave when the address comes.
+    async fn read_chat_before_address(
+        &self,
+        batch: &EventBatch,
+        summary: &ConversationSummary,
+    ) -> Result<Vec<Event>, ApiError> {
+        if !brings_late_address(batch) {
+            return Ok(Vec::new());
+        }
+
+        let (mut events, _) =
+            read_events_before(&self.0.context, summary.id, batch.cursor.next()).await?;
+        let import = summary.ticket.import.as_ref();
+        events.retain(|event| {
+            let is_in_chat = matches!(event.body, EventBody::Message { delivery: None, .. });
+            (is_in_chat || email_attempt(event).is_some())
+                && import.is_none_or(|mark| !mark.is_silent(event.seq))
+        });
+        Ok(events)
     }
 
     async fn record_status(
@@ -229,6 +255,20 @@ impl EmailSubscriber {
         let is_automatic = email.messages().iter().all(|message| message.by.agent_id().is_none());
         report_delivery(&self.0.context, summary.id, status.to_report(is_automatic)).await
     }
+}
+
+fn brings_late_address(batch: &EventBatch) -> bool {
+    let may_give_address = |event: &Event| {
+        matches!(
+            event.body,
+            EventBody::ContactProvided(_)
+                | EventBody::CustomerIdentified { .. }
+                | EventBody::RecipientsChanged(_)
+        )
+    };
+    batch.cursor > Seq::ZERO
+        && batch.summary.email_address.is_some()
+        && batch.events.iter().any(may_give_address)
 }
 
 /// A site without a sender address may want no email. Only the replies that customers expect wait

@@ -7,8 +7,8 @@
 //! The courier computes from a conversation's events what it adds to the figures: its shares, one
 //! for each quarter of an hour. A figure has the time of its event, and is final after an hour.
 //! Only a share that an event has changed is stored again, so the past keeps its tags and opening
-//! hours. That happens in the commit of the lists, which also marks the share's hour, its day and
-//! its 16 days as stale.
+//! hours. The same commit marks the share's hour, its day and its 16 days as stale. A live chat is
+//! counted some seconds after a change, and later in a large team, but always at its resolve.
 //!
 //! Every five minutes, one courier computes the sums of the stale periods again. It stores a sum
 //! only if its mark is unchanged, so overlapping couriers do no harm. A report covers its period
