@@ -50,12 +50,14 @@ def select(file, query):
         return connection.execute(query).fetchall()
 
 
-def wait_until_caught_up(data, now, imported):
+def wait_until_caught_up(data, day, now, imported):
     expired = (now - (RETENTION_DAYS + 1) * DAY) * 1_000
     erased = (now - DELETION_DAYS * DAY) * 1_000_000
+    # The server's clock runs on, whereas `now` stands still.
+    server_ms = f"(strftime('%s', 'now') + 1 + {day * DAY}) * 1000"
     work_left = f"""SELECT
         {imported} - (SELECT count(*) FROM inbox) - (SELECT count(*) FROM deleted_conversations),
-        (SELECT count(*) FROM subscribers WHERE due_at IS NOT NULL),
+        (SELECT count(*) FROM cursors WHERE due_at <= {server_ms}),
         (SELECT count(*) FROM customers WHERE active_at < {expired}),
         count(*) FROM inbox WHERE CASE phase WHEN 'erased' THEN changed_at < {erased} ELSE started_at < {expired} END"""
 
@@ -86,7 +88,7 @@ def play_days(options, folder):
                 account = server.administrator()
                 server.apply({"retention": {"resolved": f"{RETENTION_DAYS}d"}})
             import_last_days(server, account, began + day * DAY, options.daily * STEP_DAYS)
-            wait_until_caught_up(data, began + day * DAY, options.daily * day)
+            wait_until_caught_up(data, day, began + day * DAY, options.daily * day)
 
         sizes = ", ".join(f"{file} {(data / file).stat().st_size / 1e6:.1f} MB" for file in FILES)
         print(f"day {day}, after {time.time() - began:.0f} s: {sizes}", flush=True)
