@@ -6,6 +6,7 @@ that a busy moment of the machine does not favour one. The load generator comes 
 
 import argparse
 import json
+import math
 import os
 import re
 import statistics
@@ -33,8 +34,11 @@ WEBHOOK_ANSWER_SECONDS = 0.05
 IMPORTED_CONVERSATIONS = 10_000
 EXIT_FAILED, EXIT_VIOLATED, EXIT_INVALID = 2, 4, 5
 SAMPLE_SECONDS = 5
-# Two lives of a conversation, so that a burst of assignments does not count as the best rate.
-BEST_RATE_SECONDS = 15
+# Two lives of a conversation. A new rate of arrivals has then become the rate of resolved chats.
+TWO_LIVES_SECONDS = 15
+SUSTAINED_SECONDS = 60
+# The search for the highest rate moves by the first factor, and ends when it is within the second.
+RATE_STEP, RATE_PRECISION = 1.25, 1.03
 # Creating 1,000 agents and signing them in would otherwise take most of a minute.
 CHEAP_PASSWORDS = {"FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB": "64"}
 # The most that a site may have. No message contains their words.
@@ -65,12 +69,15 @@ class Server:
         with suppress(OSError), urllib.request.urlopen(request, timeout=15):
             return (time.monotonic() - started) * 1000
 
+    def role_processes(self):
+        processes = json.loads(Path(self.announcement["processes"]).read_text())
+        return [process for process in processes if process["pid"] and "health" in process]
+
     def memory_of_roles(self):
         """In KiB, without code, PostgreSQL, Redis and the kernel's sockets."""
         if "processes" not in self.announcement:
             return anonymous_kib(self.pid)
-        processes = json.loads(Path(self.announcement["processes"]).read_text())
-        return sum(anonymous_kib(process["pid"]) for process in processes if process["pid"] and "health" in process)
+        return sum(anonymous_kib(process["pid"]) for process in self.role_processes())
 
     def write_scenario(self, scenario):
         file = self.folder / f"{scenario['name']}.toml"
@@ -162,6 +169,8 @@ def run_generator(server, generator, scenario_file, *arguments):
         print(f"  {reason['verdict']}: {reason['text']}")
     if report["audit"]["violations"]:
         raise SystemExit(f"{scenario_file.stem} found violations with {server.binary}: {report['audit']}")
+    if any(reason["text"].startswith("the audit is incomplete") for reason in report["reasons"]):
+        raise SystemExit(f"{scenario_file.stem} could not look for all violations with {server.binary}")
     return report
 
 
@@ -323,23 +332,71 @@ def measure_open_chats(scenario, build, generator):
         } | count_troubles(server, report)
 
 
+def plan_sustained_scenario(rate):
+    """The chats of the scenario overload at one rate, which holds if the run meets all thresholds."""
+    phase = {"kind": "steady", "conversations_per_second": rate}
+    warm_up = phase | {"name": "warm-up", "seconds": TWO_LIVES_SECONDS, "warm_up": True}
+    return read_scenario("overload") | {
+        "name": "sustained",
+        "description": f"{rate:.1f} whole conversations a second.",
+        # At a low rate, the chance in random arrivals would be larger than the precision of the search.
+        "arrivals": "even",
+        "thresholds": [f"resolved.rate >= {0.97 * rate:.2f}/s", "assignment.growth < 1s", "receipt.growth < 1s"],
+        "phases": [warm_up, phase | {"name": "steady", "seconds": SUSTAINED_SECONDS}],
+    }
+
+
+def find_sustained_rate(run_at_rate, rate):
+    """Returns the resolved chats a second at the highest rate that holds, and the result of that run.
+
+    `rate` is a first guess. `run_at_rate` starts a new server each time, so that no run inherits a backlog.
+    """
+    held, failed, best = 0, math.inf, None
+    while failed > held * RATE_PRECISION:
+        if rate < 1:
+            raise SystemExit("not even one chat a second holds")
+        report = run_at_rate(rate)
+        holds = all(threshold["met"] for threshold in report["thresholds"])
+        idle = report["generator"]["idle_cpu_share"]
+        print(f"  {rate:.1f} chats/s {'hold' if holds else 'do not hold'}, with {idle:.0%} of the host idle", flush=True)
+        if holds:
+            held, best = rate, report
+        else:
+            failed = rate
+
+        if failed == math.inf:
+            rate *= RATE_STEP
+        else:
+            rate = math.sqrt(held * failed) if held else rate / RATE_STEP
+    return best["counters"]["resolved"] / SUSTAINED_SECONDS, best
+
+
 def measure_overload(settings, build, generator, max_phase_seconds=None):
     # A server that lets everybody in needs the files of this many processes.
     command, workers = (*CLUSTER, "--gateways", "3"), "--workers=4"
-    with running_server(build, command, extra_agents=100, settings=settings) as server:
-        scenario = server.write_scenario(read_scenario("rising-arrivals", max_phase_seconds))
-        rising = run_generator(server, generator, scenario, workers)
+
+    def run_without_shedding(scenario):
+        with running_server(build, command, extra_agents=100, settings=settings) as server:
+            return run_generator(server, generator, server.write_scenario(scenario), workers)
+
+    # The peak of the ramp cannot last, so it only tells the search where to begin.
+    rising = run_without_shedding(read_scenario("rising-arrivals", max_phase_seconds))
     rates = rising["series"]["columns"]["assigned_per_s"][: int(rising["measured_period"]["to_s"])]
-    best_rate = max(sum(rates[n : n + BEST_RATE_SECONDS]) for n in range(len(rates))) / BEST_RATE_SECONDS
+    peak = max(sum(rates[n : n + TWO_LIVES_SECONDS]) for n in range(len(rates))) / TWO_LIVES_SECONDS
+    sustained, _ = find_sustained_rate(lambda rate: run_without_shedding(plan_sustained_scenario(rate)), peak / RATE_STEP**2)
+
+    scenario = read_scenario("overload", max_phase_seconds)
+    next(phase for phase in scenario["phases"] if phase["name"] == "rush")["conversations_per_second"] = 3 * sustained
     with running_server(build, command, extra_agents=100, turns_away=True, settings=settings) as server:
-        scenario = server.write_scenario(read_scenario("overload", max_phase_seconds))
-        scenario.write_text(scenario.read_text().replace("= 1500", f"= {3 * best_rate:.0f}"))
-        report, phases = run_and_sample(server.time_staff_sign_in, server, generator, scenario, workers)
+        report, phases = run_and_sample(server.time_staff_sign_in, server, generator, server.write_scenario(scenario), workers)
         rush = phases["rush"]
+        # The first seconds of the rush resolve the chats of the quiet time, and then those of the first burst.
+        rates = report["series"]["columns"]["resolved_per_s"][int(rush["from_s"]) : int(rush["to_s"])]
+        resolved = statistics.mean(rates[min(TWO_LIVES_SECONDS, len(rates) // 2) :])
         return {
-            "best rate, assigned/s": best_rate,
-            "rush: assigned/s": phase_rate(rush, "assigned"),
-            "rush: share of the best rate, %": 100 * phase_rate(rush, "assigned") / best_rate,
+            "highest rate that holds for a minute, resolved/s": sustained,
+            "rush: resolved/s": resolved,
+            "rush: share of the rate that holds, %": 100 * resolved / sustained,
             "rush: failed sign-ins of staff": rush["samples"].count(None),
             "rush: slowest sign-in of staff, ms": max(filter(None, rush["samples"]), default=float("inf")),
             **{
@@ -351,7 +408,7 @@ def measure_overload(settings, build, generator, max_phase_seconds=None):
         } | count_troubles(server, report)
 
 
-# These take about ten minutes each, so they run only on request.
+# These take ten minutes or more each, so they run only on request.
 LONG_MEASUREMENTS = {
     "open-30k": partial(measure_open_chats, "open-30k"),
     "open-100k": partial(measure_open_chats, "open-100k"),
@@ -379,6 +436,8 @@ MEASUREMENTS = {
 
 
 def format_values(values):
+    if isinstance(values[0], bool):
+        return "pass" if all(values) else "FAIL"
     digits = 0 if max(values) >= 100 else 1 if max(values) >= 10 else 2
     median = f"{statistics.median(values):,.{digits}f}"
     return f"{median} ({min(values):,.{digits}f}–{max(values):,.{digits}f})" if len(values) > 1 else median

@@ -1,24 +1,31 @@
 """Measures what a large team costs, and prints a table with a column for each build.
 
-A measurement is `cluster:AGENTS`, `nodes:AGENTS`, `one-process:AGENTS`, `idle-sites:COUNT`, `conversation` or `overload`.
-The first three run the scenario large-team, with a process for each role, on three nodes with all roles, or on SQLite.
-Its agents chat without workspaces at first, so that one
-run shows what the workspaces add. In a cluster, a gateway is killed at the end.
+A measurement is `cluster:AGENTS`, `nodes:AGENTS`, `one-process:AGENTS`, `idle-sites:COUNT`, `conversation`, `overload`
+or `scale-out`. The first three run the scenario large-team, with a process for each role, on three nodes with all roles,
+or on SQLite. Its agents chat without workspaces at first, so that one run shows what the workspaces add. In a cluster,
+a gateway is killed at the end. `scale-out` needs root, and runs only on request.
 """
 
 import argparse
 import json
 import math
+import operator
 import os
+import re
+import signal
 import statistics
+import subprocess
 import tempfile
 import time
+import urllib.request
+from collections import Counter
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
 import bench
 from bench import CHEAP_PASSWORDS, CLUSTER, ONE_PROCESS, p99_ms, phase_rate, running_server
+from cpu_quota import limited_machines, move_to_machine
 from desk_bench import DAY_MS, NOW_MS, Caller, Postgres, Sqlite
 
 ALL = ["cluster:250", "cluster:1000", "cluster:5000", "nodes:1000", "one-process:1000", "idle-sites:1000", "conversation", "overload"]
@@ -40,9 +47,17 @@ SETTINGS = CHEAP_PASSWORDS | {
 SETTLE_SECONDS = 10
 # The courier first sets up the subscriptions of each new site.
 NEW_SITES_SECONDS = 180
-WORKSPACES_OPENED_PER_SECOND = 200
-# Longer than the aim for the return of all workspaces.
-SECONDS_AFTER_KILL = 35
+# All workspaces open within the first time. The second time after that, or after a kill, the thresholds must hold again.
+OPENING_SECONDS, RECOVERY_SECONDS = 25, 30
+# The last measured messages must have reached the search.
+SECONDS_BEFORE_KILL = 15
+COMPARISONS = {"<": operator.lt, ">": operator.gt, "==": operator.eq}
+MACHINE_COUNTS = (1, 2, 4)
+SHARD_COUNT = 256
+SPREAD_SECONDS = 300
+MAX_COURIER_LAG_GROWTH_SECONDS = 2
+# With less, the machines compete with each other and with the databases for the cores of the host.
+MIN_IDLE_SHARE = 0.1
 CORES, CORES_WITHOUT = "server cores", "server cores without workspaces"
 
 
@@ -86,29 +101,60 @@ def fill_history(server, database, count):
 
 
 def plan_team_scenario(agents, workspace, killed_gateway, options):
-    """Only the phase `steady` counts for the verdict."""
+    """Only the phases `steady` and `after-kill` are measured."""
     scenario = bench.read_scenario("large-team")
     arrive, steady = scenario["phases"]
     scale = agents / scenario["agents"]["count"]
     scenario["new_connections_per_second"] = options.arrivals
-    opening_seconds = math.ceil(agents / WORKSPACES_OPENED_PER_SECOND)
     warm_up = {
         "arrive": math.ceil(arrive["conversations"] * scale / options.arrivals * 1.1) + SETTLE_SECONDS,
         "without": options.seconds // 2,
-        "opening": opening_seconds + SETTLE_SECONDS,
+        "opening": OPENING_SECONDS + RECOVERY_SECONDS,
     }
     phases = [arrive | {"name": name, "seconds": seconds} for name, seconds in warm_up.items()]
     scenario["phases"] = [*phases, steady | {"seconds": options.seconds}]
 
     opening_at = warm_up["arrive"] + warm_up["without"]
-    opening = {"from": opening_at, "to": opening_at + opening_seconds}
+    opening = {"from": opening_at, "to": opening_at + OPENING_SECONDS}
     scenario["agents"] |= {"workspace": workspace, "workspace_after_seconds": opening}
     if killed_gateway:
-        # The last measured messages must have arrived.
-        kill_at = sum(warm_up.values()) + options.seconds + 2
+        kill_at = sum(warm_up.values()) + options.seconds + SECONDS_BEFORE_KILL
         scenario["faults"] = [{"name": "kill", "at_seconds": kill_at, "command": f"$LOADTEST_SIGNAL kill {killed_gateway}"}]
-        scenario["phases"].append(arrive | {"name": "kill", "seconds": SECONDS_AFTER_KILL})
+        scenario["phases"] += [
+            arrive | {"name": "kill", "seconds": SECONDS_BEFORE_KILL + RECOVERY_SECONDS},
+            steady | {"name": "after-kill", "seconds": options.seconds},
+        ]
     return scenario, scale
+
+
+def growth_ms(report, phase, latency):
+    """As in the generator: the rise of the median from the first half of the phase to the second."""
+    medians = report["series"]["columns"].get(f"{latency}_p50_ms", [])[int(phase["from_s"]) : int(phase["to_s"])]
+    early, late = (list(filter(None, half)) for half in (medians[: len(medians) // 2], medians[len(medians) // 2 :]))
+    return max(0, statistics.mean(late) - statistics.mean(early)) if early and late else math.inf
+
+
+def meets_threshold(report, phase, threshold):
+    """The generator judges all measured phases together, so one could hide the other."""
+    name, statistic, comparison, limit, unit = re.fullmatch(r"(\w+)\.(\w+) (\S+) ([\d.]+)(\S*)", threshold).groups()
+    measured = {
+        "count": lambda: phase["counters"][name],
+        "share": lambda: 100 * phase["counters"][name] / max(1, phase["counters"]["sent"]),
+        "p99": lambda: p99_ms(phase, name),
+        "growth": lambda: growth_ms(report, phase, name),
+    }[statistic]()
+    holds = COMPARISONS[comparison](measured, float(limit) * (1000 if unit == "s" else 1))
+    if not holds:
+        print(f"  {phase['name']} missed {threshold}: {measured:,.0f} {'ms' if unit.endswith('s') else unit}")
+    return holds
+
+
+def judge_recovery(event, report, during, after):
+    missed = [one for one in report["thresholds"] if not meets_threshold(report, after, one["threshold"])]
+    return {
+        f"{event}: nobody is turned away": during["counters"]["turned_away"] + after["counters"]["turned_away"] == 0,
+        f"{event}: the thresholds hold {RECOVERY_SECONDS} s later": not missed,
+    }
 
 
 def team_figures(report, phases, staff):
@@ -132,10 +178,12 @@ def team_figures(report, phases, staff):
         "memory of all roles, MiB": statistics.median(steady["samples"]) / 1024,
         "the same with code and databases, MiB": mean_of("server_mib"),
     }
-    figures |= {one["threshold"]: one["measured"] for one in report["thresholds"] if ".growth" in one["threshold"] and one["measured"] is not None}
+    figures |= {f"{name} growth, ms": growth_ms(report, steady, name) for name in ("webhook_lag", "search_lag")}
+    figures |= judge_recovery(f"all workspaces open within {OPENING_SECONDS} s", report, phases["opening"], steady)
     if "kill" in phases:
         returns = phases["kill"]["latencies"].get("workspace_return", {"count": 0, "max_us": math.inf})
         figures |= {"workspaces back after the kill": returns["count"], "the last one after, s": returns["max_us"] / 1e6}
+        figures |= judge_recovery("a gateway dies", report, phases["kill"], phases["after-kill"])
     return figures
 
 
@@ -188,28 +236,111 @@ def measure_idle_sites(options, build, _generator, count):
     return {"the idle cluster, % of a core": one_site, "the sites add, % of a core": all_sites - one_site}
 
 
+def wait_for_even_shards(server, node_count):
+    """The first node that joins gets all shards, and only a tenth of them move at once."""
+    command = [server.binary, "ctl", "-o", "json", "placement", "--config", server.announcement["settings"]]
+    deadline = time.monotonic() + SPREAD_SECONDS
+    while time.monotonic() < deadline:
+        shards = json.loads(subprocess.check_output(command))
+        owned = Counter((shard["role"], shard["node"]) for shard in shards if "movingTo" not in shard)
+        if set(owned.values()) == {SHARD_COUNT // node_count} and owned.total() == len(shards):
+            return
+        time.sleep(1)
+    raise SystemExit(f"the shards are not spread evenly after {SPREAD_SECONDS} s: {owned}")
+
+
+def read_courier_lag(node):
+    """In seconds, for the subscriber that is furthest behind. A node that does not answer has not kept up."""
+    with suppress(OSError), urllib.request.urlopen(f"http://{node['health']}/metrics", timeout=5) as page:
+        return max(map(float, re.findall(r"^frontdesk_courier_lag_seconds\S* (\S+)", page.read().decode(), re.MULTILINE)))
+    return math.inf
+
+
+def run_on_machines(machines, build, generator, rate):
+    """Runs one node on each machine. The result has one more threshold, for the couriers, and the cores of each node."""
+    scenario = bench.plan_sustained_scenario(rate) | {"site": {"webhook_seconds": 0.01}}
+    # A courier's own figure cannot show the events that it has not heard of yet, but a webhook does.
+    scenario["thresholds"] += ["webhooks.share > 90%", "webhook_lag.growth < 1s"]
+    # A process that starts under such a quota would choose one thread itself.
+    command, settings = (*CLUSTER, "--nodes", str(len(machines))), SETTINGS | {"TOKIO_WORKER_THREADS": "1"}
+    with running_server(build, command, scenario["agents"]["count"], settings=settings) as server:
+        wait_for_even_shards(server, len(machines))
+        nodes = server.role_processes()
+        for machine, node in zip(machines, nodes, strict=True):
+            move_to_machine(machine, node["pid"])
+
+        def take_sample():
+            if server.role_processes() != nodes:
+                raise SystemExit("a node has ended, and its successor runs without a quota")
+            return time.monotonic(), [cpu_seconds_of_tree(node["pid"]) for node in nodes], max(map(read_courier_lag, nodes))
+
+        report, phases = bench.run_and_sample(take_sample, server, generator, server.write_scenario(scenario))
+
+    times, cpu_seconds, lags = zip(*phases["steady"]["samples"])
+    report["node_cores"] = [(last - first) / (times[-1] - times[0]) for first, last in zip(cpu_seconds[0], cpu_seconds[-1])]
+
+    # Some subscribers work in batches, so only the low points of the lag show whether a backlog grows.
+    third = math.ceil(len(lags) / 3)
+    keeps_up = min(lags[-third:]) < min(lags[:third]) + MAX_COURIER_LAG_GROWTH_SECONDS
+    if not keeps_up:
+        print(f"  the couriers fall behind, in seconds: {', '.join(f'{lag:.1f}' for lag in lags)}")
+    report["thresholds"].append({"threshold": "the couriers keep up", "met": keeps_up})
+    return report
+
+
+def measure_scale_out(options, build, generator):
+    # Only the length of the search depends on this guess.
+    figures, rates, guess_for_each = {}, {}, 40 * options.machine_cores
+    for count in MACHINE_COUNTS:
+        name = f"{count} × {options.machine_cores} cores"
+        print(f"  {name}", flush=True)
+        with limited_machines(count, options.machine_cores) as machines:
+            rates[count], report = bench.find_sustained_rate(partial(run_on_machines, machines, build, generator), count * guess_for_each)
+        guess_for_each = 0.85 * rates[count] / count
+
+        idle = report["generator"]["idle_cpu_share"]
+        figures |= {
+            f"{name}: resolved/s": rates[count],
+            f"{name}: against one machine": rates[count] / rates[1],
+            f"{name}: the busiest machine, % of its quota": 100 * max(report["node_cores"]) / options.machine_cores,
+            f"{name}: the idlest machine, % of its quota": 100 * min(report["node_cores"]) / options.machine_cores,
+            f"{name}: idle CPU of the host, %": 100 * idle,
+            f"{name}: the host has CPU to spare": idle >= MIN_IDLE_SHARE,
+        }
+
+    measured = [(count, rate / rates[1]) for count, rate in rates.items()]
+    lines = {"measured": measured, "proportional": [(count, count) for count in rates]}
+    (options.out / "scale-out.svg").write_text(draw_lines(lines, "machines", "whole chats a second, against one machine"))
+    return figures
+
+
 def draw_cores_against_agents(table):
-    """Returns an SVG picture with two lines for each build: with workspaces, and without."""
+    """Each build has two lines: with workspaces, and without."""
     lines = {}
     for row, cells in table.items():
         name, _, figure = row.partition(": ")
         if name.startswith("cluster:") and figure in (CORES, CORES_WITHOUT):
             for build, [cores] in cells.items():
                 lines.setdefault(build + figure.removeprefix(CORES), []).append((int(name.split(":")[1]), cores))
-    points = [point for line in lines.values() for point in line] or [(1, 1)]
-    most_agents, most_cores = (math.ceil(max(values)) for values in zip(*points))
-    x = lambda agents: round(50 + 540 * agents / most_agents)
-    y = lambda cores: round(310 - 270 * cores / most_cores)
+    return draw_lines(lines, "agents", "server cores")
 
-    shapes = ['<rect width="640" height="360" fill="white"/><text x="10" y="22">server cores</text><text x="300" y="350">agents</text>']
-    for cores in (most_cores * step / 4 for step in range(5)):
-        shapes.append(f'<path d="M50 {y(cores)}H590" stroke="#ddd"/><text x="10" y="{y(cores) + 4}">{cores:g}</text>')
-    shapes += [f'<text x="{x(agents)}" y="328" text-anchor="middle">{agents:,}</text>' for agents in sorted(dict(points))]
+
+def draw_lines(lines, x_title, y_title):
+    """Returns an SVG picture. In the order of their labels, two lines share a colour, and the second is dashed."""
+    points = [point for line in lines.values() for point in line] or [(1, 1)]
+    most_x, most_y = (math.ceil(max(values)) for values in zip(*points))
+    x = lambda value: round(50 + 540 * value / most_x)
+    y = lambda value: round(310 - 270 * value / most_y)
+
+    shapes = [f'<rect width="640" height="360" fill="white"/><text x="10" y="22">{y_title}</text><text x="300" y="350">{x_title}</text>']
+    for tick in (most_y * step / 4 for step in range(5)):
+        shapes.append(f'<path d="M50 {y(tick)}H590" stroke="#ddd"/><text x="10" y="{y(tick) + 4}">{tick:g}</text>')
+    shapes += [f'<text x="{x(tick)}" y="328" text-anchor="middle">{tick:,}</text>' for tick in sorted(dict(points))]
     for n, (label, line) in enumerate(sorted(lines.items())):
         colour, dash = ["#0072b2", "#d55e00", "#009e73"][n // 2 % 3], f'stroke-dasharray="{n % 2 * 5}"'
-        path = " ".join(f"{x(agents)},{y(cores)}" for agents, cores in sorted(line))
+        path = " ".join(f"{x(across)},{y(up)}" for across, up in sorted(line))
         shapes.append(f'<path d="M{path} M290 {250 + 16 * n}h25" fill="none" stroke="{colour}" stroke-width="2" {dash}/>')
-        shapes += [f'<circle cx="{x(agents)}" cy="{y(cores)}" r="3" fill="{colour}"/>' for agents, cores in line]
+        shapes += [f'<circle cx="{x(across)}" cy="{y(up)}" r="3" fill="{colour}"/>' for across, up in line]
         shapes.append(f'<text x="322" y="{254 + 16 * n}">{label}</text>')
     opening = '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 640 360" font-family="sans-serif" font-size="13">'
     return "\n".join([opening, *shapes, "</svg>\n"])
@@ -225,18 +356,22 @@ def parse_options():
     parser.add_argument("--arrivals", type=int, default=100, help="new chats a second until all are open")
     parser.add_argument("--seconds", type=int, default=60, help="length of the measured period, at least 12")
     parser.add_argument("--no-kill", action="store_true", help="do not kill a gateway")
-    parser.add_argument("--out", type=Path, default=Path("target/team-bench"), help="collects the reports, figures and plot of all calls")
+    parser.add_argument("--machine-cores", type=float, default=0.2, help="the CPU quota of each machine in scale-out")
+    parser.add_argument("--out", type=Path, default=Path("target/team-bench"), help="collects the reports, figures and plots of all calls")
     return parser.parse_args()
 
 
 def main():
     options = parse_options()
+    # Otherwise `kill` would leave the servers and the cgroups behind.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     generator = options.generator or options.builds[-1] / "frontdesk-loadtest"
     measurements = {
         **{shape: partial(measure_team, shape, options) for shape in SHAPES},
         "idle-sites": partial(measure_idle_sites, options),
         "conversation": partial(bench.measure_conversation_life, CLUSTER),
         "overload": partial(bench.measure_overload, CHEAP_PASSWORDS, max_phase_seconds=options.seconds),
+        "scale-out": partial(measure_scale_out, options),
     }
     options.out.mkdir(parents=True, exist_ok=True)
     saved = options.out / "figures.json"
