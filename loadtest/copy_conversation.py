@@ -94,7 +94,7 @@ def copy_conversation(data, conversation, count, file_count):
     originals = [form for id in ids for form in forms_of(id)]
     copies = [[form for id in ids for form in forms_of(id[:12] + number.to_bytes(4, "big"))] for number in range(count)]
 
-    copy_tables(journal, {"segments", "recent_0", "recent_1"}, originals, copies)
+    copy_tables(journal, {"segments", "recent_0", "recent_1", "commit_log"}, originals, copies)
     copy_events(journal, originals, copies)
     copy_tables(desk, {"audit", "attachments"}, originals, copies)
     copy_file(data, desk, originals, copies[:file_count])

@@ -34,6 +34,7 @@ pub(crate) fn storage_fuzz_targets() -> Vec<FuzzTarget> {
         new_fuzz_target("summaries", [summary], store::fuzz_summary),
         new_fuzz_target("packed-group", [group], store::fuzz_packed_group),
         new_fuzz_target("packed-segment", [segment], store::fuzz_packed_segment),
+        new_fuzz_target("log-row", [store::sample_log_row()], store::fuzz_log_row),
         new_fuzz_target("stored-site", [site], fuzz_json::<SiteConfig>),
         new_fuzz_target("account-profile", [profile], fuzz_json::<AgentProfile>),
         new_fuzz_target("manifest", [manifest], frontdesk_desk_store::sqlite::fuzz_manifest),

@@ -15,8 +15,15 @@ from shop_fixtures import new_conversation_id, send_frame
 from test_canaries import SETTINGS, Person, check_export, read_all_storage
 
 NAME = "doomed"
-# The queue names the site until the second pass of its deletion.
-KEPT_TABLES = {"audit", "change_log", "deleted_sites", "deleted_conversations", "queued_tasks"}
+# The queue names the site until the second pass of its deletion, and the commit log for an hour.
+KEPT_TABLES = {
+    "audit",
+    "change_log",
+    "commit_log",
+    "deleted_sites",
+    "deleted_conversations",
+    "queued_tasks",
+}
 
 
 def create_site(server):

@@ -2,6 +2,7 @@
 
 use crate::journal_lists::list_summaries;
 use async_trait::async_trait;
+use frontdesk_core::cluster::commit_log::{LogMark, LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
@@ -39,6 +40,18 @@ impl Journal for MemoryJournal {
     fn append(&self, append: Append) -> BoxFuture<'static, AppendOutcome> {
         let outcome = self.0.lock().append(&append);
         wait_for_simulated_work().map(|()| outcome).boxed()
+    }
+
+    async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, JournalError> {
+        self.answer(|model| model.commit_log.read_page(after)).await
+    }
+
+    async fn read_commit_log_end(&self) -> Result<LogPosition, JournalError> {
+        self.answer(|model| model.commit_log.read_end()).await
+    }
+
+    async fn trim_commit_log(&self, track: u16, mark: LogMark) -> Result<bool, JournalError> {
+        self.answer(|model| model.commit_log.trim_track(track, mark)).await
     }
 
     async fn load_conversation(

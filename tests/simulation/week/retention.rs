@@ -25,11 +25,12 @@ const STEP_DAYS: u64 = 4;
 const GROWING_TABLES: [&str; 4] =
     ["audit", "deleted_conversations", "report_sums", "merged shares"];
 /// These tables have another bound, which a small run does not reach.
-const BOUNDED_TABLES: [&str; 7] = [
+const BOUNDED_TABLES: [&str; 8] = [
     "abandoned segments",
     "recent_0",
     "recent_1",
     "change_log",
+    "commit_log",
     "stale_report_periods",
     "postings_data",
     "postings_idx",

@@ -6,6 +6,7 @@
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_core::cluster::commit_log::{LogMark, LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{ConversationSummary, TimerFilter, TimerPosition};
@@ -271,6 +272,17 @@ pub trait Journal: Send + Sync + 'static {
     /// head is wrong. Dropping the future does not cancel the append. The queue is bounded. If it
     /// is full, the answer is `Unavailable` at once.
     fn append(&self, append: Append) -> BoxFuture<'static, AppendOutcome>;
+
+    /// Reads a bounded page of the commit log, and never waits behind a long query. The events that
+    /// the page names can be read by the time it is returned.
+    async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, JournalError>;
+
+    /// The last row of each track of the commit log.
+    async fn read_commit_log_end(&self) -> Result<LogPosition, JournalError>;
+
+    /// Deletes a few of the oldest rows of a track that come before `mark`, or none if the track no
+    /// longer has the marked row. Returns whether another call may find more to delete.
+    async fn trim_commit_log(&self, track: u16, mark: LogMark) -> Result<bool, JournalError>;
 
     /// Stores that these erasures must be done. An erasure that is already pending stays as it is.
     async fn add_pending_erasures(&self, _: Vec<PendingErasure>) -> Result<(), JournalError> {

@@ -12,6 +12,7 @@ pub mod conformance;
 pub mod dialect;
 pub mod free_port;
 pub mod journal;
+mod log_rows;
 pub mod migrations;
 mod packed_records;
 pub mod pool_meter;

@@ -161,19 +161,22 @@ fn stop_after_first_error<T, E>(good: &mut bool, item: Result<T, E>) -> Option<R
     std::mem::replace(good, item.is_ok()).then_some(item)
 }
 
-fn take_bytes<'a>(bytes: &mut &'a [u8], len: usize) -> Result<&'a [u8], RecordUnpackError> {
+pub(crate) fn take_bytes<'a>(
+    bytes: &mut &'a [u8],
+    len: usize,
+) -> Result<&'a [u8], RecordUnpackError> {
     let (taken, rest) = bytes.split_at_checked(len).ok_or(RecordUnpackError)?;
     *bytes = rest;
     Ok(taken)
 }
 
-fn take_array<const N: usize>(bytes: &mut &[u8]) -> Result<[u8; N], RecordUnpackError> {
+pub(crate) fn take_array<const N: usize>(bytes: &mut &[u8]) -> Result<[u8; N], RecordUnpackError> {
     let (taken, rest) = bytes.split_first_chunk::<N>().ok_or(RecordUnpackError)?;
     *bytes = rest;
     Ok(*taken)
 }
 
-fn take_u32(bytes: &mut &[u8]) -> Result<u32, RecordUnpackError> {
+pub(crate) fn take_u32(bytes: &mut &[u8]) -> Result<u32, RecordUnpackError> {
     take_array(bytes).map(u32::from_le_bytes)
 }
 

@@ -2,6 +2,7 @@
 //! journal's contract.
 
 use async_trait::async_trait;
+use frontdesk_core::cluster::commit_log::{LogMark, LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
@@ -168,6 +169,18 @@ impl Journal for FakeJournal {
         }
         let unanswered = |_| AppendOutcome::Unknown("the journal has stopped".into());
         outcome.map(move |outcome| outcome.unwrap_or_else(unanswered)).boxed()
+    }
+
+    async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, JournalError> {
+        Ok(self.lock_state().content.commit_log.read_page(after))
+    }
+
+    async fn read_commit_log_end(&self) -> Result<LogPosition, JournalError> {
+        Ok(self.lock_state().content.commit_log.read_end())
+    }
+
+    async fn trim_commit_log(&self, track: u16, mark: LogMark) -> Result<bool, JournalError> {
+        Ok(self.lock_state().content.commit_log.trim_track(track, mark))
     }
 
     async fn load_conversation(

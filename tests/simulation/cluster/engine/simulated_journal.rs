@@ -6,6 +6,7 @@ use super::simulation_plan::SimulatedBug;
 use crate::journal_lists::list_summaries;
 use crate::simulated_time_and_randomness::elapsed_ms;
 use async_trait::async_trait;
+use frontdesk_core::cluster::commit_log::{LogMark, LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
@@ -246,6 +247,18 @@ impl Journal for SimulatedJournalConnection {
         outcome.map(move |outcome| outcome.unwrap_or_else(dropped)).boxed()
     }
 
+    async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, JournalError> {
+        Ok(self.wait_until_reachable().await?.content.commit_log.read_page(after))
+    }
+
+    async fn read_commit_log_end(&self) -> Result<LogPosition, JournalError> {
+        Ok(self.wait_until_reachable().await?.content.commit_log.read_end())
+    }
+
+    async fn trim_commit_log(&self, track: u16, mark: LogMark) -> Result<bool, JournalError> {
+        Ok(self.wait_until_reachable().await?.content.commit_log.trim_track(track, mark))
+    }
+
     async fn load_conversation(
         &self,
         id: ConversationId,
@@ -288,7 +301,9 @@ impl Journal for SimulatedJournalConnection {
         snapshot: Snapshot,
     ) -> Result<(), JournalError> {
         let mut data = self.wait_until_reachable().await?;
-        if data.content.snapshots.get(&id).is_none_or(|old| old.seq < snapshot.seq) {
+        // Like PostgreSQL, it drops the state of events that a failover has lost.
+        let is_stored = snapshot.seq.get() as usize <= data.content.records_of(id).len();
+        if is_stored && data.content.snapshots.get(&id).is_none_or(|old| old.seq < snapshot.seq) {
             data.content.snapshots.insert(id, snapshot);
         }
         Ok(())

@@ -1,6 +1,7 @@
 //! The journal's contract as plain data in memory. Real journals are compared with it, and the
 //! fake journals of other crates add their delays and faults to it.
 
+use super::log_model::CommitLogModel;
 use crate::journal::{
     Append, AppendOutcome, DedupKey, JournalError, ReadCursors, Record, RecordPage,
     RecordPageQuery, Snapshot, StoredConversation,
@@ -19,6 +20,7 @@ pub struct JournalModel {
     pub summaries: BTreeMap<ConversationId, Arc<ConversationSummary>>,
     pub snapshots: BTreeMap<ConversationId, Snapshot>,
     pub cursors: BTreeMap<ConversationId, ReadCursors>,
+    pub commit_log: CommitLogModel,
 }
 
 impl JournalModel {
@@ -59,11 +61,34 @@ impl JournalModel {
             return AppendOutcome::Duplicate(seq);
         }
 
+        self.commit_log.add_commit(append, self.summaries.get(&id).cloned());
         self.records.entry(id).or_default().extend(append.records.iter().cloned());
         if let Some(summary) = &append.summary {
             self.summaries.insert(id, summary.clone());
         }
         AppendOutcome::Ok
+    }
+
+    /// Takes the newest appends back, like a failover to a replica that was behind. With 0 it is a
+    /// restart of the database. Claims and read cursors stay.
+    pub fn lose_newest_commits(&mut self, count: usize) {
+        self.commit_log.database_run += 1;
+        for _ in 0..count {
+            let Some(commit) = self.commit_log.take_newest_commit() else { return };
+            let id = commit.conversation;
+            let head = commit.previous_head;
+
+            if head == Seq::ZERO {
+                self.records.remove(&id);
+            } else if let Some(records) = self.records.get_mut(&id) {
+                records.truncate(head.get() as usize);
+            }
+            self.summaries.remove(&id);
+            self.summaries.extend(commit.previous_summary.map(|summary| (id, summary)));
+            if self.snapshots.get(&id).is_some_and(|snapshot| snapshot.seq > head) {
+                self.snapshots.remove(&id);
+            }
+        }
     }
 
     /// The page after the snapshot has at most `limit` records.
@@ -106,5 +131,38 @@ impl JournalModel {
             old.visitor = old.visitor.max(new.visitor);
             old.agent = old.agent.max(new.agent);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::conformance::sample_data::{
+        erased_summary, new_conversation_id, single_record_append,
+    };
+    use frontdesk_core::cluster::commit_log::LogCoverage;
+
+    #[test]
+    fn lost_commits_take_their_rows_along_and_later_ones_get_other_tokens() {
+        let mut model = JournalModel::default();
+        let id = new_conversation_id();
+        model.append(&single_record_append(id, 0, 0));
+        let kept = model.commit_log.read_end();
+        let summary = Some(Arc::new(erased_summary(id)));
+        model.append(&Append { summary, ..single_record_append(id, 0, 1) });
+        model.append(&single_record_append(id, 0, 2));
+        let lost = model.commit_log.read_page(&kept);
+
+        model.lose_newest_commits(2);
+
+        assert_eq!(model.commit_log.read_end(), kept);
+        assert!(model.summaries.is_empty());
+        for head in 1..3 {
+            assert_eq!(model.append(&single_record_append(id, 0, head)), AppendOutcome::Ok);
+        }
+        assert_eq!(model.commit_log.read_page(&kept).coverage, LogCoverage::ReachesEnd);
+        let after_loss = model.commit_log.read_page(&lost.end);
+        assert_eq!(after_loss.coverage, LogCoverage::Outside);
+        assert_ne!(after_loss.database_run, lost.database_run);
     }
 }

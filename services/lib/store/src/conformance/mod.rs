@@ -5,10 +5,12 @@
 
 mod appends;
 mod claims;
+mod commit_log;
 mod conversation_lists;
 mod durability;
 mod erasures;
 mod journal_model;
+mod log_model;
 mod reads;
 mod reference_model;
 pub mod sample_data;
@@ -25,6 +27,12 @@ pub use claims::{
     appends_of_former_owner_are_fenced, claim_with_lower_epoch_is_rejected,
     rejected_claim_changes_no_shard,
 };
+pub use commit_log::{
+    log_leaves_out_rejected_appends_and_other_writes, log_names_each_commit_with_its_kind,
+    logged_events_can_be_read_at_once, long_log_is_read_in_pages,
+    position_of_another_history_is_outside_the_log,
+    trimming_keeps_the_marked_row_and_all_later_ones,
+};
 pub use conversation_lists::{
     agent_list_has_current_and_optionally_resolved, changed_conversations_are_paged_by_change_time,
     conversation_is_listed_for_its_latest_visitor, lists_contain_saved_read_cursors,
@@ -40,6 +48,7 @@ pub use erasures::{
     pending_erasures_are_kept_until_finished,
 };
 pub use journal_model::JournalModel;
+pub use log_model::CommitLogModel;
 pub use reads::{
     backward_pages_end_before_cursor, conversation_without_events_is_not_loaded,
     forward_pages_begin_after_cursor, heads_are_scanned_in_the_given_order,
@@ -123,6 +132,12 @@ macro_rules! journal_conformance {
             pending_erasures_are_kept_until_finished,
             only_finished_erasures_are_deleted,
             retention_lists_resolved_conversations_until_reopened_or_erased,
+            log_leaves_out_rejected_appends_and_other_writes,
+            log_names_each_commit_with_its_kind,
+            logged_events_can_be_read_at_once,
+            long_log_is_read_in_pages,
+            position_of_another_history_is_outside_the_log,
+            trimming_keeps_the_marked_row_and_all_later_ones,
             all_data_survives_orderly_close,
             all_data_survives_crash,
             answered_appends_survive_crash,

@@ -81,6 +81,20 @@ CREATE TABLE pending_erasures (
     erased_up_to bigint NOT NULL
 );
 
+-- The commit log, which core/src/cluster/commit_log.rs explains. log_rows.rs describes entries. Ids
+-- hardly compress, and a row of up to 300 entries stays in its page. A vacuum that shortened the
+-- file would stop the appends meanwhile.
+CREATE TABLE commit_log (
+    number bigint NOT NULL,
+    token bigint NOT NULL,
+    track smallint NOT NULL,
+    entries bytea NOT NULL,
+    PRIMARY KEY (track, number)
+) WITH (toast_tuple_target = 8160, vacuum_truncate = false);
+
+ALTER TABLE commit_log ALTER COLUMN entries SET STORAGE EXTERNAL;
+ALTER TABLE commit_log ALTER COLUMN entries SET STATISTICS 0;
+
 -- Raises the epochs of shards, all or none. If a shard already has a higher epoch, returns the
 -- first such shard and that epoch. The lock waits for running appends. Later appends see the new
 -- epochs.
@@ -106,7 +120,7 @@ END $$;
 
 -- Appends a group of batches. Each batch (b_…) has one conversation and its rows of events (e_…).
 -- It may have late keys (k_…) and a summary (s_…). e_batch, k_batch and s_batch contain the number
--- of the batch, from 1.
+-- of the batch, from 1. log_entries becomes the group's row in the commit log.
 --
 -- Either all batches are appended and no rows are returned, or nothing is appended and each refused
 -- batch is returned, with the epoch of its shard and the head of its conversation. A batch is
@@ -124,10 +138,14 @@ CREATE FUNCTION append_group(
     k_batch integer[], k_hash bytea[], k_seq bigint[],
     s_batch integer[], s_site text[], s_visitor uuid[], s_phase smallint[],
     s_agent uuid[], s_last_agent uuid[], s_updated bigint[], s_summary bytea[],
-    s_timer bigint[]
+    s_timer bigint[],
+    log_entries bytea
 ) RETURNS TABLE (batch integer, owner_epoch bigint, head bigint, duplicate_of bigint)
 LANGUAGE plpgsql
 SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off AS $$
+DECLARE
+    track_count CONSTANT smallint := 32;
+    own_track smallint := 0;
 BEGIN
     PERFORM pg_advisory_xact_lock_shared(17491, s) FROM unnest(locked_shards) s;
 
@@ -215,6 +233,24 @@ BEGIN
             phase = excluded.phase, agent = excluded.agent, last_agent = excluded.last_agent,
             updated_at = excluded.updated_at, summary = excluded.summary, timer_at = excluded.timer_at;
     END IF;
+
+    -- The commit holds its track until it has ended, so a track's rows become visible in the order
+    -- of their numbers. This lock comes last, so its holder waits for no other and cannot deadlock.
+    WHILE NOT pg_try_advisory_xact_lock(17492, own_track) LOOP
+        own_track := own_track + 1;
+        IF own_track = track_count THEN
+            own_track := pg_backend_pid() % track_count;
+            PERFORM pg_advisory_xact_lock(17492, own_track);
+            EXIT;
+        END IF;
+    END LOOP;
+
+    -- This statement takes a new snapshot, so it sees the row of the track's previous holder.
+    INSERT INTO commit_log (track, number, token, entries)
+    VALUES (own_track,
+        coalesce((SELECT l.number FROM commit_log l WHERE l.track = own_track
+            ORDER BY l.number DESC LIMIT 1), 0) + 1,
+        (random() * 2 ^ 52)::bigint, log_entries);
 END $$;
 
 -- The bytes of uploaded files.

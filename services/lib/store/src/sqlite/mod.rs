@@ -18,6 +18,7 @@ pub mod fuzzing {
     //! they were accepted. It panics if accepted bytes break a rule. The server does not use them.
 
     pub use super::journal::fuzzing::{
-        fuzz_packed_group, fuzz_packed_segment, fuzz_summary, sample_group_and_segment,
+        fuzz_log_row, fuzz_packed_group, fuzz_packed_segment, fuzz_summary,
+        sample_group_and_segment, sample_log_row,
     };
 }

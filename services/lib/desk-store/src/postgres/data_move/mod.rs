@@ -7,8 +7,8 @@
 //! hash of the source's databases, and no process starts while it marks the move as unfinished.
 //!
 //! The move rewrites the events in PostgreSQL's format, with the keys that stop repeated messages.
-//! It also copies the subscribers' cursors, so no email or webhook is repeated. Epochs stay behind,
-//! because the Raft log begins again.
+//! It also copies the commit log and the courier's position in it, so no email or webhook is lost
+//! or repeated. Epochs stay behind, because the Raft log begins again.
 
 mod error;
 mod files;

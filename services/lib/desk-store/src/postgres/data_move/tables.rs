@@ -49,6 +49,8 @@ pub(super) async fn copy_journal(
             // Epochs are positions in the Raft log, and the cluster begins a new one.
             "shards" => continue,
             name if RECORD_TABLES.contains(&name) => continue,
+            // With the same numbers and tokens, the courier's stored position stays valid.
+            "commit_log" => "(SELECT *, 0 AS track FROM commit_log)".to_owned(),
             "conversations" => "(SELECT *, id AS shard FROM conversations)".to_owned(),
             name => format!("(SELECT *, conversation AS shard FROM {name})"),
         };

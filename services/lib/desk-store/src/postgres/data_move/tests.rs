@@ -4,6 +4,7 @@ use super::*;
 use crate::attachments::{ATTACHMENTS_FOLDER, LocalAttachments};
 use crate::desk::{Row, Schema};
 use crate::sql;
+use frontdesk_core::cluster::commit_log::{LogCoverage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_store::conformance::sample_data::{
@@ -80,6 +81,27 @@ async fn long_conversation_continues_under_a_lower_epoch_and_keeps_its_keys() {
         assert_eq!(found.unwrap(), Some(Seq::new(key)));
     }
     assert_eq!(new.append(message_append(id, 1, 2_200, 2_201)).await, AppendOutcome::Ok);
+}
+
+#[tokio::test]
+async fn position_in_the_commit_log_stays_valid() {
+    let data = create_source().await;
+    let target = create_empty_database().await;
+    let id = new_conversation_id();
+    let old = SqliteJournal::open(&DataFolder::lock(data.path()).unwrap()).unwrap();
+    assert_eq!(old.append(single_record_append(id, 0, 0)).await, AppendOutcome::Ok);
+    let position = old.read_commit_log(&LogPosition::default()).await.unwrap().end;
+    assert_eq!(old.append(single_record_append(id, 0, 1)).await, AppendOutcome::Ok);
+    drop(old);
+
+    move_all(&data, &target).await.unwrap();
+
+    let new = PostgresJournal::open(&target).await.unwrap();
+    assert_eq!(new.append(single_record_append(id, 0, 2)).await, AppendOutcome::Ok);
+    let page = new.read_commit_log(&position).await.unwrap();
+    assert_eq!(page.coverage, LogCoverage::ReachesEnd);
+    let ranges = page.entries.iter().map(|entry| (entry.after.get(), entry.head.get()));
+    assert_eq!(Vec::from_iter(ranges), [(1, 3)]);
 }
 
 #[tokio::test]

@@ -4,11 +4,14 @@ use super::event_rows::{EventRow, KeyHash, pack_event_rows, unpack_key_hashes};
 use super::key_index::{AppendPosition, KeyConflict};
 use super::queued_append::QueuedAppend;
 use crate::journal::AppendOutcome;
+use frontdesk_core::cluster::commit_log::CommitKind;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{Epoch, Seq};
+use frontdesk_core::ids::{Epoch, Seq, SiteId};
 
 pub(super) struct ConversationBatch<'a> {
+    pub(super) site: &'a SiteId,
     pub(super) position: AppendPosition,
+    pub(super) kind: CommitKind,
     pub(super) append_count: usize,
     pub(super) rows: Vec<EventRow>,
     pub(super) keys: Vec<(KeyHash, Seq)>,
@@ -31,12 +34,17 @@ impl<'a> ConversationBatch<'a> {
         let first = &queued_appends[0].append;
         let rows = pack_event_rows(queued_appends.iter().flat_map(|queued| &queued.append.records));
         let keys = rows.iter().flat_map(|row| unpack_key_hashes(row.first_seq, &row.key_hashes));
+        let kinds = queued_appends
+            .iter()
+            .map(|queued| CommitKind::of_commit(queued.append.summary.as_deref()));
         Self {
+            site: &first.site,
             position: AppendPosition {
                 conversation: first.conversation,
                 epoch: first.epoch,
                 head: first.expected_head,
             },
+            kind: kinds.fold(CommitKind::PlainMessages, Ord::max),
             append_count: queued_appends.len(),
             keys: keys.collect(),
             rows,

@@ -3,6 +3,7 @@
 use super::append_batch::ConversationBatch;
 use super::column_values::{epoch_to_column, shard_column_of_conversation};
 use super::key_index::LAST_EARLY_SEQ;
+use crate::log_rows::LogRowPacker;
 use crate::sql_common::{phase_code, time_to_column, timer_column};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::principal::Participant;
@@ -21,6 +22,7 @@ pub(super) struct AppendColumns<'a> {
     events: EventColumns<'a>,
     late_keys: LateKeyColumns<'a>,
     summaries: SummaryColumns<'a>,
+    log_entries: Vec<u8>,
 }
 
 #[derive(Default)]
@@ -57,6 +59,7 @@ struct SummaryColumns<'a> {
 impl<'a> AppendColumns<'a> {
     pub(super) fn from_batches(batches: &'a [ConversationBatch<'a>]) -> Self {
         let mut columns = Self::default();
+        let mut log_row = LogRowPacker::default();
         for (batch, batch_number) in batches.iter().zip(1..) {
             let position = batch.position;
             columns.shard.push(shard_column_of_conversation(position.conversation));
@@ -64,6 +67,8 @@ impl<'a> AppendColumns<'a> {
             columns.conversation.push(position.conversation.as_uuid());
             columns.expected_head.push(i64::from(position.head.get()));
             columns.has_key_conflict.push(batch.key_conflict.is_some());
+            let head = batch.last_seq();
+            log_row.add_entry(batch.site, position.conversation, position.head, head, batch.kind);
 
             let events = &mut columns.events;
             for row in &batch.rows {
@@ -85,13 +90,14 @@ impl<'a> AppendColumns<'a> {
             }
         }
 
+        columns.log_entries = log_row.into_bytes();
         columns.locked_shards.clone_from(&columns.shard);
         columns.locked_shards.sort_unstable();
         columns.locked_shards.dedup();
         columns
     }
 
-    pub(super) fn as_query_params(&self) -> [&(dyn ToSql + Sync); 24] {
+    pub(super) fn as_query_params(&self) -> [&(dyn ToSql + Sync); 25] {
         let e = &self.events;
         let k = &self.late_keys;
         let s = &self.summaries;
@@ -120,6 +126,7 @@ impl<'a> AppendColumns<'a> {
             &s.updated_at,
             &s.encoded,
             &s.timer_at,
+            &self.log_entries,
         ]
     }
 }

@@ -15,7 +15,7 @@ use uuid::Uuid;
 
 const APPEND_GROUP: &str = "SELECT batch, owner_epoch, head, duplicate_of FROM append_group(
     $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20,
-    $21, $22, $23, $24)";
+    $21, $22, $23, $24, $25)";
 /// Returns the `key_hashes` up to `$4` of each conversation, or NULL if it has another head.
 const SELECT_EARLY_KEY_HASHES: &str = "SELECT CASE
         WHEN c.head = (SELECT e.seq FROM events e WHERE e.shard = c.shard AND e.conversation = c.id

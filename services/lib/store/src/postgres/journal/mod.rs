@@ -15,6 +15,7 @@ mod column_values;
 mod erase_statements;
 pub mod event_rows;
 pub mod key_index;
+mod log_statements;
 mod queued_append;
 mod read_queries;
 #[cfg(test)]
@@ -35,6 +36,7 @@ use append_queue::AppendQueue;
 use append_statement::BatchAppender;
 use async_trait::async_trait;
 use column_values::{epoch_from_column, epoch_to_column};
+use frontdesk_core::cluster::commit_log::{LogMark, LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
@@ -173,6 +175,18 @@ impl Journal for PostgresJournal {
             AppendOutcome::Unknown("the journal was closed before it confirmed the append".into())
         };
         async move { outcome_receiver.await.unwrap_or_else(|_| journal_ended()) }.boxed()
+    }
+
+    async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, JournalError> {
+        Ok(log_statements::read_commit_log(&self.pool, after).await?)
+    }
+
+    async fn read_commit_log_end(&self) -> Result<LogPosition, JournalError> {
+        Ok(log_statements::read_commit_log_end(&self.pool).await?)
+    }
+
+    async fn trim_commit_log(&self, track: u16, mark: LogMark) -> Result<bool, JournalError> {
+        Ok(log_statements::trim_commit_log(&self.long_query_pool, track, mark).await?)
     }
 
     async fn add_pending_erasures(

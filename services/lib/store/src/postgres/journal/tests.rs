@@ -16,10 +16,12 @@ use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::{PostgresSettings, test_database};
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_core::cluster::commit_log::{LogCoverage, LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::time::Timestamp;
 use futures::future::join_all;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -111,6 +113,7 @@ async fn long_queries_have_their_own_connections() {
     let page = all_records_query(new_conversation_id());
     assert!(journal.scan_record_page(page.clone()).await.is_ok());
     assert!(journal.read_record_page(page).await.is_err());
+    assert!(journal.read_commit_log(&LogPosition::default()).await.is_err());
 }
 
 #[tokio::test]
@@ -214,6 +217,45 @@ async fn concurrent_erasure_steps_in_one_row_keep_each_other() {
     }
 }
 
+/// Each commit lingers after it has written its row, so that the writers need several tracks.
+#[tokio::test]
+async fn concurrent_writers_hide_no_commit_from_a_reader_of_the_log() {
+    const APPENDS: u32 = 20;
+    let settings = create_empty_database().await;
+    let journal =
+        open_journal(&PostgresSettings { append_connections: 4, ..settings.clone() }).await;
+    let linger = "CREATE FUNCTION linger() RETURNS trigger LANGUAGE plpgsql AS
+            'BEGIN PERFORM pg_sleep(random() / 25); RETURN NULL; END';
+        CREATE TRIGGER linger AFTER INSERT ON commit_log EXECUTE FUNCTION linger()";
+    test_database::execute_sql(&settings, linger).await.unwrap();
+    let ids: Vec<_> = (0..32).map(|_| new_conversation_id()).collect();
+
+    let journal = &*journal;
+    let writing = join_all(ids.iter().map(|id| async move {
+        for head in 0..APPENDS {
+            assert_eq!(journal.append(single_record_append(*id, 0, head)).await, AppendOutcome::Ok);
+        }
+    }));
+    let reading = async {
+        let mut position = LogPosition::default();
+        let mut heads = BTreeMap::new();
+        while heads.values().sum::<u32>() < APPENDS * ids.len() as u32 {
+            let page = journal.read_commit_log(&position).await.unwrap();
+            assert_eq!(page.coverage, LogCoverage::ReachesEnd);
+            for entry in page.entries {
+                let known_head = heads.insert(entry.conversation, entry.head.get());
+                assert_eq!(known_head.unwrap_or(0), entry.after.get());
+            }
+            position = page.end;
+        }
+        position
+    };
+    let both = async { tokio::join!(writing, reading) };
+    let (_, end) = tokio::time::timeout(Duration::from_secs(120), both).await.unwrap();
+
+    assert!(end.0.len() > 1, "{end:?}");
+}
+
 /// Two processes, one of which does not know that it has lost the shard.
 #[tokio::test]
 async fn queued_appends_of_former_owner_are_fenced() {
@@ -248,6 +290,7 @@ async fn server_crash_keeps_acknowledged_appends() {
     let ids: Vec<_> = (0..8).map(|_| new_conversation_id()).collect();
     let mut heads = vec![0_u32; ids.len()];
     for _ in 0..3 {
+        let log_before = read_log_until_available(&journal, &LogPosition::default()).await;
         let pending_appends: Vec<_> = ids
             .iter()
             .zip(&heads)
@@ -283,6 +326,10 @@ async fn server_crash_keeps_acknowledged_appends() {
             );
             heads[n] = head;
         }
+
+        let log_after = read_log_until_available(&journal, &log_before.end).await;
+        assert_ne!(log_after.coverage, LogCoverage::Outside);
+        assert_ne!(log_after.database_run, log_before.database_run);
     }
 }
 
@@ -291,6 +338,15 @@ async fn read_head_until_available(journal: &PostgresJournal, id: ConversationId
     loop {
         match journal.read_record_page(query.clone()).await {
             Ok(page) => return page.records.last().map_or(0, |record| record.seq.get()),
+            Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
+        }
+    }
+}
+
+async fn read_log_until_available(journal: &PostgresJournal, after: &LogPosition) -> LogPage {
+    loop {
+        match journal.read_commit_log(after).await {
+            Ok(page) => return page,
             Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
         }
     }

@@ -1,10 +1,12 @@
 //! Fuzzing of the data in the journal's file. See `crate::sqlite::fuzzing`.
 
 use crate::journal::{DedupKey, Record};
+use crate::log_rows::{LogRowPacker, unpack_log_row};
 use crate::packed_records::{fingerprint_dedup_key, pack_record, unpack_group, unpack_segment};
 use crate::sql_common::MAX_CLIENT_MSG_ID_BYTES;
 use bytes::Bytes;
-use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::cluster::commit_log::CommitKind;
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::convert::{decode_summary, encode_summary};
 use uuid::Uuid;
@@ -45,6 +47,28 @@ pub fn fuzz_packed_segment(bytes: &[u8]) -> bool {
     let Ok(all) = unpack_segment(bytes).collect::<Result<Vec<_>, _>>() else { return false };
     assert_eq!(all.iter().map(|packed| packed.bytes.len()).sum::<usize>(), bytes.len());
     !all.is_empty()
+}
+
+/// Reads a row of the commit log. After packing the entries again, they must be the same.
+pub fn fuzz_log_row(bytes: &[u8]) -> bool {
+    let Some(entries) = unpack_log_row(bytes) else { return false };
+    let mut repacked = LogRowPacker::default();
+    for entry in &entries {
+        repacked.add_entry(&entry.site, entry.conversation, entry.after, entry.head, entry.kind);
+    }
+    assert_eq!(unpack_log_row(repacked.as_bytes()).as_ref(), Some(&entries));
+    !entries.is_empty()
+}
+
+/// A row of the commit log with two entries of one site.
+pub fn sample_log_row() -> Vec<u8> {
+    let site: SiteId = "demo".parse().expect("a valid id");
+    let mut row = LogRowPacker::default();
+    for (id, kind) in [(8, CommitKind::Change), (9, CommitKind::PlainMessages)] {
+        let conversation = ConversationId::from_uuid(Uuid::from_u128(id));
+        row.add_entry(&site, conversation, Seq::new(1), Seq::new(3), kind);
+    }
+    row.into_bytes()
 }
 
 /// Reads the summary of a conversation.

@@ -3,6 +3,7 @@
 //! A rejected job changes nothing and does not affect the others. After any error from this module,
 //! the whole transaction must be rolled back.
 
+use super::commit_log;
 use super::dedup_filter::{DedupKeyFilter, KeyFingerprints};
 use super::deletion;
 use super::erase;
@@ -10,6 +11,7 @@ use super::segments;
 use super::tail_cache::{TailBounds, TailCache};
 use super::writer_jobs::{AppendJob, NonAppendWrite, WriterJob};
 use crate::journal::{Append, AppendOutcome, DedupKey, JournalError, ReadCursors, Snapshot};
+use crate::log_rows::LogRowPacker;
 use crate::packed_records;
 use crate::sql_common::{phase_code, timer_column};
 use frontdesk_core::cluster::shard::ShardId;
@@ -57,6 +59,10 @@ pub(super) struct WriterState {
     /// The records of this group.
     pub(super) packed_group: Vec<u8>,
     pub(super) record_count: usize,
+    /// The entries of this group for the commit log.
+    log_row: LogRowPacker,
+    /// The number of that row, once it is inserted.
+    log_number: Option<i64>,
 }
 
 impl WriterState {
@@ -78,6 +84,8 @@ impl WriterState {
         self.packed_group.clear();
         self.packed_group.shrink_to(MAX_RETAINED_BUFFER_BYTES);
         self.record_count = 0;
+        self.log_row.clear();
+        self.log_number = None;
     }
 
     /// Adds the records of this committed group to the tail.
@@ -87,6 +95,9 @@ impl WriterState {
             let bounds = self.tail_bounds.get(&conversation);
             debug_assert!(bounds.is_some_and(|b| b.last_compacted < seq && seq <= b.head));
             tail.push_record(conversation, bounds.map_or(Seq::ZERO, |b| b.last_compacted), record);
+        }
+        if let Some(number) = self.log_number {
+            tail.last_log_number = number;
         }
     }
 }
@@ -99,6 +110,11 @@ impl GroupTransaction<'_> {
             if let Some(job) = rest.first_mut() {
                 self.apply_job(job, earlier_jobs)?;
             }
+        }
+
+        let log_entries = self.state.log_row.as_bytes();
+        if !log_entries.is_empty() {
+            self.state.log_number = Some(commit_log::insert_log_row(self.connection, log_entries)?);
         }
         Ok(())
     }
@@ -130,6 +146,9 @@ impl GroupTransaction<'_> {
                         self.tail,
                         conversations,
                     )?;
+                }
+                NonAppendWrite::TrimLog(mark) => {
+                    commit_log::delete_oldest_rows(self.connection, *mark)?;
                 }
                 NonAppendWrite::AfterCommit(_) => {}
             },
@@ -167,6 +186,7 @@ impl GroupTransaction<'_> {
         }
 
         state.record_count += append.records.len();
+        state.log_row.add_append(append);
         let head = Seq::new(head.get() + append.records.len() as u32);
         state.tail_bounds.insert(conversation, TailBounds { last_compacted, head });
         if let (Some(summary), Some(encoded)) = (&append.summary, &job.encoded_summary) {

@@ -4,6 +4,7 @@
 //! This is our own code, because no library commits the appends of many shards together.
 
 mod checkpoint;
+mod commit_log;
 mod compaction;
 mod dedup_filter;
 mod deletion;
@@ -44,6 +45,7 @@ use crate::sqlite_step;
 use crate::statement_kind::StatementKind;
 use async_trait::async_trait;
 use checkpoint::{CheckpointLimits, CheckpointThread};
+use frontdesk_core::cluster::commit_log::{LogMark, LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
@@ -301,6 +303,28 @@ impl Journal for SqliteJournal {
         self.enqueue_job(job);
         async move { outcome.await.unwrap_or_else(|_| AppendOutcome::Unknown(WRITER_ENDED.into())) }
             .boxed()
+    }
+
+    async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, JournalError> {
+        let after = after.clone();
+        let last_number = self.tail.read().last_log_number;
+        let read = move |c: &mut Connection| commit_log::read_log_page(c, &after, last_number);
+        self.run_on_reader_thread(sqlite_step!(reads "journal_read_log"), read).await
+    }
+
+    async fn read_commit_log_end(&self) -> Result<LogPosition, JournalError> {
+        let last_number = self.tail.read().last_log_number;
+        let read = move |c: &mut Connection| commit_log::read_log_end(c, last_number);
+        self.run_on_reader_thread(sqlite_step!(reads "journal_read_log"), read).await
+    }
+
+    async fn trim_commit_log(&self, track: u16, mark: LogMark) -> Result<bool, JournalError> {
+        if track != commit_log::ONLY_TRACK {
+            return Ok(false);
+        }
+        self.submit_non_append_write(NonAppendWrite::TrimLog(mark)).await?;
+        let read = move |c: &mut Connection| commit_log::has_rows_to_trim(c, mark);
+        self.run_on_reader_thread(sqlite_step!(reads "journal_read_log"), read).await
     }
 
     async fn add_pending_erasures(

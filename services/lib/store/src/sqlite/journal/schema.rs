@@ -89,4 +89,10 @@ CREATE TABLE pending_erasures (
     reason TEXT NOT NULL,
     erased_up_to INTEGER NOT NULL
 ) WITHOUT ROWID;
+
+CREATE TABLE commit_log (
+    number INTEGER PRIMARY KEY,
+    token INTEGER NOT NULL,
+    entries BLOB NOT NULL
+);
 ";

@@ -19,6 +19,8 @@ pub(super) type SharedTailCache = Arc<RwLock<TailCache>>;
 #[derive(Debug, Default)]
 pub(super) struct TailCache {
     conversations: HashMap<ConversationId, ConversationTail>,
+    /// The last row of the commit log whose records have arrived here.
+    pub(super) last_log_number: i64,
 }
 
 /// Consecutive records of one conversation that follow those in `segments`. They are kept in

@@ -3,6 +3,7 @@
 //! It must survive any error: a full disk may only fail the groups that it affects.
 
 use super::checkpoint::CheckpointScheduler;
+use super::commit_log;
 use super::compaction::{CompactedBatch, JournalCompaction};
 use super::erase;
 use super::file_shrinking::FileShrinking;
@@ -59,6 +60,7 @@ impl JournalWriter {
             &mut tail.write(),
             max_table_records,
         )?;
+        tail.write().last_log_number = commit_log::load_last_log_number(&connection)?;
         Ok(Self {
             connection,
             tail,
@@ -412,5 +414,6 @@ mod tests {
             .unwrap();
         assert_eq!(writer.commit_group(&mut large_append_group(conversation, head)).unwrap(), 1);
         assert_eq!(tail.read().tail_bounds(conversation).unwrap().head, Seq::new(head + 1));
+        assert_eq!(tail.read().last_log_number, i64::from(head + 1));
     }
 }

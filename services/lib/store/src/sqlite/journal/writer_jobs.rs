@@ -4,6 +4,7 @@ use crate::journal::{
     Append, AppendOutcome, JournalError, PayloadReplacement, ReadCursors, Record, Snapshot,
 };
 use crate::sql_common;
+use frontdesk_core::cluster::commit_log::LogMark;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
@@ -52,6 +53,8 @@ pub(super) enum NonAppendWrite {
     AddPendingErasures(Vec<PendingErasure>),
     RemovePendingErasures(Vec<ConversationId>),
     DeleteErased(Vec<ConversationId>),
+    /// Deletes a few of the rows before this one from the commit log.
+    TrimLog(LogMark),
     AfterCommit(PostCommitWork),
 }
 
@@ -136,7 +139,9 @@ impl WriterJob {
             Self::Append(job) => job.append.records.len(),
             Self::NonAppend(job) => match &job.write {
                 NonAppendWrite::ClaimShards(claims) => claims.len().max(1),
-                NonAppendWrite::SaveSnapshot(..) | NonAppendWrite::AfterCommit(_) => 1,
+                NonAppendWrite::SaveSnapshot(..)
+                | NonAppendWrite::TrimLog(_)
+                | NonAppendWrite::AfterCommit(_) => 1,
                 NonAppendWrite::AddPendingErasures(erasures) => erasures.len().max(1),
                 NonAppendWrite::RemovePendingErasures(ids) | NonAppendWrite::DeleteErased(ids) => {
                     ids.len().max(1)
