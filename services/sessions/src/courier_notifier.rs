@@ -1,122 +1,118 @@
-//! Notifies the courier of new events, without delaying the shards. Notices about one conversation
-//! are merged. A lost notice only delays the courier until its next check.
+//! Pushes committed events to the courier, without delaying the shards.
+//!
+//! The courier learns of every commit from the commit log, but only once a second, and it must then
+//! read the events back. A push saves both the wait and the read. It promises nothing, so this
+//! module drops whatever is too much, repeats nothing, and loses its queue in a crash.
+//!
+//! Plain messages are nearly all commits of a busy process, and few subscribers are in a hurry for
+//! them. A batch therefore takes only a few. For example, at 40,000 messages a second the first 128
+//! of each batch are pushed, and each of the others costs one read of an atomic number.
 
-use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_rpc::api::courier::{Courier, HeadNotice};
-use futures::future::join_all;
-use parking_lot::{Mutex, RwLock};
-use std::collections::{BTreeMap, BTreeSet};
+use frontdesk_core::cluster::commit_log::CommitKind;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::courier::{Courier, PushedCommit};
+use frontdesk_runtime::Pacer;
+use futures::future::BoxFuture;
+use futures::stream::{FuturesUnordered, StreamExt as _};
+use parking_lot::Mutex;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::Notify;
-use tokio::time::sleep;
 
-/// Conversations of one site for which notices may wait: about 500 KiB.
-const MAX_WAITING_NOTICES: usize = 8_192;
-/// The pause after sending grows with the load, so that many notices share one call.
-const PAUSE_PER_NOTICE: Duration = Duration::from_millis(10);
-const SHORTEST_PAUSE: Duration = Duration::from_millis(25);
-const LONGEST_PAUSE: Duration = Duration::from_millis(150);
-/// Plain messages wait this long if only search wants them.
-const LAZY_NOTICE_DELAY: Duration = Duration::from_secs(3);
+/// While commits keep coming, those of this time share a push.
+const PUSH_INTERVAL: Duration = Duration::from_millis(100);
+const MAX_BATCH_COMMITS: usize = 2_048;
+const MAX_BATCH_BYTES: usize = 4 * 1024 * 1024;
+/// Shards that commit at the same moment may exceed this by one each.
+const MAX_BATCH_PLAIN_COMMITS: usize = 128;
+/// The events of a larger commit, such as an imported conversation, would crowd out the chats.
+const MAX_COMMIT_EVENT_BYTES: usize = 128 * 1024;
+/// The usual size of a summary without its attributes.
+const SUMMARY_BYTES: usize = 1024;
+/// More than start within the deadline of one push, so a dead courier never uses them all.
+const MAX_RUNNING_PUSHES: usize = 32;
 
 #[derive(Default)]
 pub(crate) struct CourierNotifier {
-    prompt_sites: RwLock<BTreeSet<SiteId>>,
-    prompt: NoticeQueue,
-    lazy: NoticeQueue,
-}
-
-impl CourierNotifier {
-    /// Sets the sites whose plain messages the courier needs at once.
-    pub(crate) fn set_prompt_sites(&self, sites: Vec<SiteId>) {
-        *self.prompt_sites.write() = sites.into_iter().collect();
-    }
-
-    pub(crate) fn queue_notice(&self, site: &SiteId, notice: HeadNotice) {
-        let is_prompt = notice.changes_summary || self.prompt_sites.read().contains(site);
-        let queue = if is_prompt { &self.prompt } else { &self.lazy };
-        queue.merge_notice(site, notice);
-    }
-
-    /// Runs until it is aborted.
-    pub(crate) async fn send_notices(self: Arc<Self>, courier: Arc<dyn Courier>) {
-        tokio::join!(
-            self.prompt.keep_sending(&*courier, Duration::ZERO),
-            self.lazy.keep_sending(&*courier, LAZY_NOTICE_DELAY),
-        );
-    }
+    next_batch: Mutex<CommitBatch>,
+    /// Counts the commits of plain messages in `next_batch`, and changes only under its lock.
+    plain_commits: AtomicUsize,
+    batch_begun: Notify,
 }
 
 #[derive(Default)]
-struct NoticeQueue {
-    waiting: Mutex<BTreeMap<SiteId, BTreeMap<ConversationId, HeadNotice>>>,
-    new_notices: Notify,
+struct CommitBatch {
+    commits: Vec<PushedCommit>,
+    bytes: usize,
 }
 
-impl NoticeQueue {
-    fn merge_notice(&self, site: &SiteId, notice: HeadNotice) {
-        let mut sites = self.waiting.lock();
-        if sites.is_empty() {
-            self.new_notices.notify_one();
-        }
-
-        let waiting = sites.entry(site.clone()).or_default();
-        if let Some(earlier) = waiting.get_mut(&notice.conversation) {
-            earlier.merge_with(notice);
-        } else if waiting.len() < MAX_WAITING_NOTICES {
-            waiting.insert(notice.conversation, notice);
-        }
+impl CourierNotifier {
+    /// Lets a shard drop a commit before it has copied anything. It takes no lock.
+    pub(crate) fn wants_commit(&self, kind: CommitKind, event_bytes: usize) -> bool {
+        event_bytes <= MAX_COMMIT_EVENT_BYTES
+            && (kind != CommitKind::PlainMessages
+                || self.plain_commits.load(Ordering::Relaxed) < MAX_BATCH_PLAIN_COMMITS)
     }
 
-    async fn keep_sending(&self, courier: &dyn Courier, delay: Duration) {
+    /// Drops the commit if the batch is full.
+    pub(crate) fn queue_commit(&self, commit: PushedCommit) {
+        let event_bytes: usize = commit.events.iter().map(|event| event.encoded_event.len()).sum();
+        let bytes = event_bytes + commit.summary.as_deref().map_or(0, estimate_summary_bytes);
+
+        let mut batch = self.next_batch.lock();
+        if batch.commits.len() >= MAX_BATCH_COMMITS || batch.bytes + bytes > MAX_BATCH_BYTES {
+            return;
+        }
+        if commit.entry.kind == CommitKind::PlainMessages {
+            self.plain_commits.fetch_add(1, Ordering::Relaxed);
+        }
+        if batch.commits.is_empty() {
+            self.batch_begun.notify_one();
+        }
+        batch.bytes += bytes;
+        batch.commits.push(commit);
+    }
+
+    /// Runs until it is aborted. A push may wait for a dead courier, so the next ones begin
+    /// meanwhile, in their order.
+    pub(crate) async fn push_commits(self: Arc<Self>, courier: Arc<dyn Courier>) {
+        let mut pacer = Pacer::new(PUSH_INTERVAL);
+        let mut pushes = FuturesUnordered::<BoxFuture<'_, Result<(), ApiError>>>::new();
         loop {
-            if self.waiting.lock().is_empty() {
-                self.new_notices.notified().await;
-                continue;
-            }
-            if !delay.is_zero() {
-                sleep(delay).await;
-            }
-
-            let waiting = std::mem::take(&mut *self.waiting.lock());
-            let pause =
-                PAUSE_PER_NOTICE * waiting.values().map(BTreeMap::len).sum::<usize>() as u32;
-            let calls = waiting.into_iter().map(|(site, notices)| async move {
-                let sent = courier.notice_new_heads(&site, notices.into_values().collect()).await;
-                if let Err(error) = sent {
-                    tracing::debug!(%site, %error, "failed to notify the courier of new events");
+            let has_room = pushes.len() < MAX_RUNNING_PUSHES;
+            tokio::select! {
+                biased;
+                Some(pushed) = pushes.next() => {
+                    if let Err(error) = pushed {
+                        tracing::debug!(%error, "failed to push commits to the courier");
+                    }
                 }
-            });
-            join_all(calls).await;
-            sleep(pause.clamp(SHORTEST_PAUSE, LONGEST_PAUSE)).await;
+                commits = self.wait_for_batch(&mut pacer), if has_room => {
+                    pushes.push(courier.observe_commits(commits));
+                }
+            }
         }
+    }
+
+    /// A cancelled wait loses nothing.
+    async fn wait_for_batch(&self, pacer: &mut Pacer) -> Vec<PushedCommit> {
+        while self.next_batch.lock().commits.is_empty() {
+            self.batch_begun.notified().await;
+        }
+        pacer.wait_for_turn().await;
+        self.take_batch()
+    }
+
+    fn take_batch(&self) -> Vec<PushedCommit> {
+        let mut batch = self.next_batch.lock();
+        self.plain_commits.store(0, Ordering::Relaxed);
+        std::mem::take(&mut *batch).commits
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use frontdesk_core::ids::Seq;
-    use uuid::Uuid;
-
-    #[test]
-    fn plain_messages_wait_unless_their_site_is_prompt() {
-        let notifier = CourierNotifier::default();
-        let [prompt, other]: [SiteId; 2] = ["prompt", "other"].map(|id| id.parse().unwrap());
-        notifier.set_prompt_sites(vec![prompt.clone()]);
-        let conversation = ConversationId::from_uuid(Uuid::max());
-        let notice = |head, changes_summary| HeadNotice {
-            changes_summary,
-            ..HeadNotice::of_plain_message(conversation, Seq::new(head))
-        };
-        for site in [&prompt, &other] {
-            notifier.queue_notice(site, notice(1, true));
-            notifier.queue_notice(site, notice(2, false));
-        }
-        let at_once = notifier.prompt.waiting.lock();
-        assert_eq!(at_once[&prompt][&conversation], notice(2, true));
-        assert_eq!(at_once[&other][&conversation], notice(1, true));
-        assert_eq!(notifier.lazy.waiting.lock()[&other][&conversation], notice(2, false));
-    }
+fn estimate_summary_bytes(summary: &ConversationSummary) -> usize {
+    let attributes = summary.attributes.iter().map(|(name, value)| name.len() + value.len());
+    SUMMARY_BYTES + attributes.sum::<usize>()
 }

@@ -6,11 +6,10 @@
 
 use crate::journal_calls::with_journal_timeout;
 use crate::service::SessionsService;
-use crate::shard::{decode_record, encode_snapshot, replay_conversation};
+use crate::shard::{encode_snapshot, payload_for_readers, replay_conversation};
 use crate::shard_requests::ShardRequest;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_proto::convert::encode_event;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::journal::{
     Journal, JournalError, PayloadReplacement, RecordPage, RecordPageQuery,
@@ -99,11 +98,7 @@ pub(crate) fn remove_content_from_page(
     summary: &ConversationSummary,
 ) -> Result<(), JournalError> {
     for record in &mut page.records {
-        if summary.erased {
-            record.payload = encode_event(&decode_record(record)?.with_content_erased());
-        } else if summary.is_message_removed(record.seq) {
-            record.payload = encode_event(&decode_record(record)?.with_message_removed());
-        }
+        record.payload = payload_for_readers(record, summary)?;
     }
     Ok(())
 }

@@ -35,6 +35,7 @@ mod event_scan;
 mod first_records;
 mod journal_calls;
 mod load_turns;
+mod log_trimming;
 mod mailboxes;
 mod metrics;
 mod open_conversation_limit;

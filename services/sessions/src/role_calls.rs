@@ -6,6 +6,7 @@ use crate::event_scan::decode_followed_page;
 use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::service::SessionsService;
 use async_trait::async_trait;
+use frontdesk_core::cluster::commit_log::{LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationOpening, ConversationSummary, TimerFilter, TimerPosition,
@@ -145,6 +146,10 @@ impl Sessions for SessionsService {
 
     async fn read_stored_heads(&self, ids: Vec<ConversationId>) -> Result<Vec<Seq>, ApiError> {
         with_journal_timeout(self.journal.scan_heads(&ids)).await
+    }
+
+    async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, ApiError> {
+        with_journal_timeout(self.journal.read_commit_log(after)).await
     }
 
     async fn add_pending_erasures(&self, erasures: Vec<PendingErasure>) -> Result<(), ApiError> {

@@ -6,6 +6,7 @@ use crate::courier_notifier::CourierNotifier;
 use crate::error::SessionsStartError;
 use crate::first_records::FirstRecords;
 use crate::journal_calls::ANSWER_TIMEOUT;
+use crate::log_trimming::create_trimming_job;
 use crate::mailboxes::{MailboxRequest as _, PostError, ShardMailboxes};
 use crate::metrics::SessionsMetrics;
 use crate::open_conversation_limit::OpenConversationLimit;
@@ -130,8 +131,7 @@ impl SessionsService {
     /// Applies the sites' rules from now on. Call it once, before the first request.
     pub fn follow_site_rules(&self, sites: Arc<dyn SiteDirectory>) {
         self.site_rules.send_replace(None);
-        let refresh =
-            refresh_site_rules(sites, self.site_rules.clone(), self.courier_notifier.clone());
+        let refresh = refresh_site_rules(sites, self.site_rules.clone());
         self.endless_tasks.spawn_vital("sessions.rules", refresh);
     }
 
@@ -142,11 +142,16 @@ impl SessionsService {
         self.endless_tasks.spawn_restarting("sessions.bug_reports", sending);
     }
 
-    /// Notifies the courier of new events from now on. Call it once.
+    /// Pushes commits to the courier from now on. Call it once.
     pub fn notify_courier(&self, courier: Arc<dyn Courier>) {
         let notifier = self.courier_notifier.clone();
-        let sending = move || notifier.clone().send_notices(courier.clone());
-        self.endless_tasks.spawn_restarting("sessions.courier_notices", sending);
+        let sending = move || notifier.clone().push_commits(courier.clone());
+        self.endless_tasks.spawn_restarting("sessions.courier_pushes", sending);
+    }
+
+    /// Deletes old rows of the commit log from now on. Call it once.
+    pub fn start_log_trimming(&self) {
+        self.endless_tasks.spawn_job(create_trimming_job(self.journal.clone()));
     }
 
     /// Claims the shards, then starts one task for each.

@@ -1,7 +1,6 @@
 //! Keeps the rules of all sites in memory, and loads them from `desk` when they change. A
 //! message must never wait for `desk`: while it is away, the last known rules apply.
 
-use crate::courier_notifier::CourierNotifier;
 use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::rules::RuleEngine;
@@ -60,24 +59,14 @@ impl SiteRulesReader {
 }
 
 /// Runs until it is aborted.
-pub(crate) async fn refresh_site_rules(
-    sites: Arc<dyn SiteDirectory>,
-    sender: SiteRulesSender,
-    courier_notifier: Arc<CourierNotifier>,
-) {
+pub(crate) async fn refresh_site_rules(sites: Arc<dyn SiteDirectory>, sender: SiteRulesSender) {
     let mut watch =
         ChangeWatch::new(sites.change_feed(), &[ChangeTopic::Settings]).with_first_load();
-    let mut prompt_sites = Vec::new();
     loop {
         let changed = watch.changed_sites().await;
         let loaded = sites.load_changed_sites(&changed).await;
 
         watch.confirm_or_retry(loaded.map(|sites| {
-            let prompt = sites.iter().filter(|site| site.has_prompt_subscribers);
-            prompt_sites.retain(|site| !changed.contains(site));
-            prompt_sites.extend(prompt.map(|site| site.id.clone()));
-            courier_notifier.set_prompt_sites(prompt_sites.clone());
-
             let previous = sender.borrow().clone().unwrap_or_default();
             sender.send_replace(Some(replace_engines(previous, &changed, &sites)));
         }));

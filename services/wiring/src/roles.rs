@@ -55,6 +55,7 @@ impl Wiring {
 
         sessions.follow_site_rules(self.peers.sites());
         sessions.report_bugs(self.peers.sites());
+        sessions.start_log_trimming();
         if let Some(cluster) = self.peers.cluster.clone() {
             sessions.notify_courier(self.peers.courier().notices);
             let cleanup = with_clone(&(cluster, sessions.clone()), |(cluster, sessions)| {
@@ -193,6 +194,9 @@ impl Wiring {
         let courier = frontdesk_courier::start_courier(deps, settings)?;
 
         self.peers.enter_role(|peers| peers.courier = Some(courier.calls()));
+        if let Some(cluster) = &self.peers.cluster {
+            cluster.set_own_courier(&courier.calls().notices);
+        }
         self.shard_hosts.push((NodeRole::Courier, courier.shard_host()));
         self.serve(|services| serve_courier(services, courier.calls()));
         self.on_stop(courier.stop());

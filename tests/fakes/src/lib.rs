@@ -8,6 +8,7 @@
 
 mod calls;
 mod clock;
+mod commit_log;
 mod presence;
 mod queueing;
 mod routing;

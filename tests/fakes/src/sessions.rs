@@ -1,14 +1,16 @@
 //! A fake `sessions`: conversations in memory, and the ways in which a test changes them.
 
+use crate::commit_log::FakeCommitLog;
 use crate::{Calls, FakeQueueing, demo_site, start_request, test_gateway_id};
 use bytes::Bytes;
 use frontdesk_bus::{Bus as _, LocalBus};
+use frontdesk_core::cluster::commit_log::{CommitKind, LogEntry};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
     Command, CommandOutcome, Conversation, ConversationSummary, Event, EventBody, VisitorConnection,
 };
 use frontdesk_core::erasure::PendingErasure;
-use frontdesk_core::ids::{AgentId, ConversationId, NodeId, OfferId};
+use frontdesk_core::ids::{AgentId, ConversationId, NodeId, OfferId, Seq};
 use frontdesk_core::principal::{Audience, Origin, Participant, Principal};
 use frontdesk_core::rules::RuleEngine;
 use frontdesk_core::time::{Millis, Timestamp};
@@ -45,6 +47,7 @@ pub struct FakeSessions {
     pub(crate) bus: Arc<LocalBus>,
     queueing: Arc<FakeQueueing>,
     pub(crate) conversations: Mutex<BTreeMap<ConversationId, FakeConversation>>,
+    pub(crate) commit_log: Mutex<FakeCommitLog>,
     pub(crate) owner_changes: broadcast::Sender<ShardId>,
     /// The routing under test, which learns of each change at once.
     pub routing: Mutex<Option<Arc<dyn ConversationObserver>>>,
@@ -76,6 +79,7 @@ impl FakeSessions {
             bus,
             queueing,
             conversations: Mutex::default(),
+            commit_log: Mutex::default(),
             owner_changes: broadcast::channel(16).0,
             routing: Mutex::default(),
             page_length: Mutex::new(2),
@@ -125,6 +129,7 @@ impl FakeSessions {
         let mut conversations = self.conversations.lock();
         let rules = self.rules.lock();
         let rules = rules.as_ref();
+        let fields_before = conversations.get(&id).map(|stored| list_fields(&stored.conversation));
         let (stored, applied) = match conversations.entry(id) {
             Entry::Occupied(entry) => {
                 let stored = entry.into_mut();
@@ -147,6 +152,9 @@ impl FakeSessions {
             }
         };
         applied.events.iter().for_each(|event| self.publish_event(stored, event));
+        if let Some(entry) = build_log_entry(&stored.conversation, fields_before, &applied.events) {
+            self.commit_log.lock().entries.push(entry);
+        }
         stored.events.extend(applied.events);
 
         match (command, origin) {
@@ -173,6 +181,16 @@ impl FakeSessions {
     /// The journal loses a conversation, and nobody is notified.
     pub fn lose_conversation(&self, id: ConversationId) {
         self.conversations.lock().remove(&id);
+    }
+
+    /// All earlier positions lie outside the commit log from now on.
+    pub fn forget_commit_log(&self) {
+        self.commit_log.lock().forget_rows();
+    }
+
+    /// Later pages of the commit log name another run of the database.
+    pub fn restart_database(&self) {
+        self.commit_log.lock().database_run += 1;
     }
 
     /// Gives a conversation to a new owner, to which no gateway is attached.
@@ -260,6 +278,39 @@ impl FakeSessions {
             self.bus.publish_to_gateway(gateway, batch.encode_to_vec().into());
         }
     }
+}
+
+/// The fields of lists that even a message may change.
+type ListFields = (bool, usize, bool);
+
+fn list_fields(conversation: &Conversation) -> ListFields {
+    let alarm_count = conversation.remembered_alarm_count();
+    (conversation.has_preview(), alarm_count, conversation.is_flagged_by_rule())
+}
+
+/// Like the real role, it counts only ordinary messages in a live chat as plain.
+fn build_log_entry(
+    conversation: &Conversation,
+    fields_before: Option<ListFields>,
+    events: &[Event],
+) -> Option<LogEntry> {
+    let after = Seq::new(events.first()?.seq.get() - 1);
+    let is_plain_message = |event: &Event| {
+        matches!(event.body, EventBody::Message { question: None, origin: None, .. })
+            && !conversation.is_answer_for_absent_visitor(event)
+    };
+    let is_plain = conversation.phase().is_live()
+        && fields_before == Some(list_fields(conversation))
+        && events.iter().all(is_plain_message);
+
+    let stored_summary = (!is_plain).then(|| conversation.summary());
+    Some(LogEntry {
+        site: conversation.site().clone(),
+        conversation: conversation.id(),
+        after,
+        head: conversation.head_seq(),
+        kind: CommitKind::of_commit(stored_summary.as_ref()),
+    })
 }
 
 fn agent_bytes(agent: AgentId) -> Bytes {

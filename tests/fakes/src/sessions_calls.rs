@@ -3,6 +3,7 @@
 use crate::FakeSessions;
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_core::cluster::commit_log::{LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationOpening, ConversationSummary, Event, TimerFilter,
@@ -298,6 +299,7 @@ impl Sessions for FakeSessions {
         after: Seq,
     ) -> Result<FollowedEventPage, ApiError> {
         self.admit("follow_event_page").await?;
+        self.find_visible_summary(id, None)?;
         let mut events = self.visible_events(id, Audience::Internal, after);
         let has_more = self.cut_to_page(&mut events).is_some();
         let events = events.iter().map(|event| FollowedEvent {
@@ -322,6 +324,12 @@ impl Sessions for FakeSessions {
             conversations.get(id).map_or(Seq::ZERO, |c| c.conversation.head_seq())
         };
         Ok(ids.iter().map(head).collect())
+    }
+
+    async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, ApiError> {
+        self.admit("read_commit_log").await?;
+        let page_length = *self.page_length.lock();
+        Ok(self.commit_log.lock().read_page(after, page_length))
     }
 
     async fn add_pending_erasures(&self, erasures: Vec<PendingErasure>) -> Result<(), ApiError> {

@@ -45,8 +45,6 @@ pub struct EngineConfig {
     pub tickets: Arc<TicketSettings>,
     pub away_after_missed: Option<u32>,
     pub keep_card_numbers: bool,
-    /// The courier must be notified of every event, not only of changed summaries.
-    pub has_prompt_subscribers: bool,
 }
 
 impl EngineConfig {
@@ -62,7 +60,6 @@ impl EngineConfig {
             tickets: Arc::default(),
             away_after_missed: None,
             keep_card_numbers: false,
-            has_prompt_subscribers: false,
         }
     }
 

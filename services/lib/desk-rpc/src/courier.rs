@@ -10,7 +10,8 @@ use crate::staff_pushes::StaffPushes;
 use crate::webhooks::Webhooks;
 use crate::websites::Websites;
 use crate::written_rows::InboxNotices;
-use frontdesk_rpc::api::courier::Courier;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::courier::{Courier, PushedCommit};
 use std::sync::Arc;
 
 /// All calls of the role, by subject.
@@ -85,7 +86,13 @@ impl CourierCalls {
 
 struct AbsentCourier;
 
-impl Courier for AbsentCourier {}
+#[async_trait::async_trait]
+impl Courier for AbsentCourier {
+    async fn observe_commits(&self, _: Vec<PushedCommit>) -> Result<(), ApiError> {
+        Err(ApiError::Unimplemented("observe_commits".into()))
+    }
+}
+
 impl Webhooks for AbsentCourier {}
 impl StaffPushes for AbsentCourier {}
 impl AssistantTrials for AbsentCourier {}

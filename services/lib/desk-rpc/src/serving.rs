@@ -27,7 +27,7 @@ pub fn serve_desk(
 
 pub fn serve_courier(roles: LocalRoles, calls: CourierCalls) -> LocalRoles {
     roles
-        .add_service(calls.notices.into_service())
+        .add_courier(calls.notices)
         .add_service(calls.webhooks.into_service())
         .add_service(calls.pushes.into_service())
         .add_service(calls.websites.into_service())

@@ -27,15 +27,14 @@ pub async fn with_deadline<T>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api::courier::{Courier, HeadNotice, courier_owner_route};
-    use frontdesk_core::ids::SiteId;
+    use crate::api::courier::{Courier, PUSH_DEADLINE, PushedCommit};
     use tokio::time::Instant;
 
     struct StuckCourier;
 
     #[async_trait::async_trait]
     impl Courier for StuckCourier {
-        async fn notice_new_heads(&self, _: &SiteId, _: Vec<HeadNotice>) -> Result<(), ApiError> {
+        async fn observe_commits(&self, _: Vec<PushedCommit>) -> Result<(), ApiError> {
             std::future::pending().await
         }
     }
@@ -44,15 +43,12 @@ mod tests {
     async fn call_in_the_same_process_ends_at_its_declared_deadline() {
         let courier: Arc<dyn Courier> = Arc::new(StuckCourier);
         let courier = courier.with_deadlines();
-        let site: SiteId = "shop".parse().unwrap();
         let started_at = Instant::now();
 
-        let call = courier.notice_new_heads(&site, Vec::new());
+        let call = courier.observe_commits(Vec::new());
         let result = tokio::time::timeout(Duration::from_secs(60), call).await.unwrap();
 
-        assert_eq!(result, Err(ApiError::unavailable("notice_new_heads did not answer in time")));
-        // The call declares 2 s, which is less than the default of its route.
-        let declared = courier_owner_route(&site).with_deadline(Duration::from_secs(2));
-        assert_eq!(started_at.elapsed(), declared.answer_deadline());
+        assert_eq!(result, Err(ApiError::unavailable("observe_commits did not answer in time")));
+        assert_eq!(started_at.elapsed(), PUSH_DEADLINE);
     }
 }

@@ -6,13 +6,17 @@ use crate::change_feed::ChangeListener;
 use crate::cluster::ChannelPool;
 use crate::direct_deliveries::direct_delivery_service;
 
+use crate::api::courier::Courier;
 use crate::api::process::ProcessCalls;
 use crate::api::queueing::Queueing;
 use crate::api::routing::{ConversationObserver, Routing};
 use crate::api::sessions::Sessions;
-use crate::services::{PresenceServer, QueueingServer, RoutingServer, SessionsServer};
+use crate::services::{
+    CourierServer, PresenceServer, QueueingServer, RoutingServer, SessionsServer,
+};
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
+use frontdesk_proto::internal::courier_service_server::CourierServiceServer;
 use frontdesk_proto::internal::presence_service_server::PresenceServiceServer;
 use frontdesk_proto::internal::queueing_service_server::QueueingServiceServer;
 use frontdesk_proto::internal::routing_service_server::RoutingServiceServer;
@@ -57,6 +61,12 @@ impl LocalRoles {
     /// Not generic, so that the caller's crate does not compile the gRPC server.
     fn add_routing_server(mut self, server: RoutingServer) -> Self {
         let server = RoutingServiceServer::new(server);
+        self.routes = self.routes.add_service(server.max_decoding_message_size(MAX_MESSAGE_BYTES));
+        self
+    }
+
+    pub fn add_courier(mut self, role: Arc<dyn Courier>) -> Self {
+        let server = CourierServiceServer::new(CourierServer { role });
         self.routes = self.routes.add_service(server.max_decoding_message_size(MAX_MESSAGE_BYTES));
         self
     }

@@ -105,7 +105,7 @@ impl Shard {
         let turn = CommittedState::OnlyTurn(append.turn_state);
         let state = append.summary.as_deref().map_or(turn, CommittedState::Whole);
         self.queue_events_for_gateways(id, &append.events, state);
-        self.queue_courier_notice(id, &append.events, append.summary.as_deref());
+        self.queue_commit_for_courier(id, &append.events, append.summary.as_ref());
         if let Some(summary) = append.summary {
             self.deps.notifier.queue_changed_summary(summary, &self.deps.metrics);
         }

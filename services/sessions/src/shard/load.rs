@@ -3,10 +3,11 @@
 use super::active_conversation::{EncodedEvent, PendingAppend, access_change_from_event};
 use super::journal_limits::JOURNAL_TIMEOUT;
 use crate::shard_requests::DeferredReply;
-use frontdesk_core::conversation::{Conversation, Event};
+use bytes::Bytes;
+use frontdesk_core::conversation::{Conversation, ConversationSummary, Event};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::decode_event;
+use frontdesk_proto::convert::{decode_event, encode_event};
 use frontdesk_store::journal::{
     DedupKey, Journal, JournalError, Record, RecordPage, RecordPageQuery, Snapshot,
 };
@@ -199,9 +200,23 @@ fn apply_records(state: &mut Option<Conversation>, page: &RecordPage) -> Result<
     Ok(())
 }
 
-pub(crate) fn decode_record(record: &Record) -> Result<Event, JournalError> {
+fn decode_record(record: &Record) -> Result<Event, JournalError> {
     decode_event(&record.payload, record.previous_public_seq)
         .map_err(|error| damaged_record_error(record, error))
+}
+
+/// The encoded event, without its content if that is erased or removed.
+pub(crate) fn payload_for_readers(
+    record: &Record,
+    summary: &ConversationSummary,
+) -> Result<Bytes, JournalError> {
+    if summary.erased {
+        Ok(encode_event(&decode_record(record)?.with_content_erased()))
+    } else if summary.is_message_removed(record.seq) {
+        Ok(encode_event(&decode_record(record)?.with_message_removed()))
+    } else {
+        Ok(record.payload.clone())
+    }
 }
 
 fn damaged_record_error(record: &Record, problem: impl std::fmt::Display) -> JournalError {

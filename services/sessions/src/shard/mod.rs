@@ -33,7 +33,7 @@ mod trace_spans;
 mod visitor_presence;
 
 pub(crate) use deps::{RemovedGateways, ShardDeps};
-pub(crate) use load::{decode_record, encode_snapshot, replay_conversation};
+pub(crate) use load::{encode_snapshot, payload_for_readers, replay_conversation};
 pub(crate) use run_requests::reader_audience;
 pub(crate) use shard_state::Shard;
 

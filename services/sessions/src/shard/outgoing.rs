@@ -1,20 +1,23 @@
-//! Queues the deliveries of a shard to the gateways, and its notices to the courier. The deliveries
+//! Queues the deliveries of a shard to the gateways, and its pushes to the courier. The deliveries
 //! are collected during a turn and published as one batch per gateway.
 
 use super::active_conversation::EncodedEvent;
+use super::load::payload_for_readers;
 use super::shard_state::Shard;
 use super::state_push::{CommittedState, StatePush};
 use super::trace_spans;
 use crate::shard_requests::ReadersToDetach;
 use bytes::Bytes;
+use frontdesk_core::cluster::commit_log::{CommitKind, LogEntry};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
-use frontdesk_core::ids::{ConversationId, NodeId};
+use frontdesk_core::ids::{ConversationId, NodeId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::{OutgoingEventDelivery, encode_delivery_into};
 use frontdesk_proto::internal::HintDelivery;
 use frontdesk_proto::internal::delivery::Kind;
-use frontdesk_rpc::api::courier::HeadNotice;
+use frontdesk_rpc::api::courier::{PushedCommit, PushedEvent};
+use std::sync::Arc;
 use uuid::Uuid;
 
 impl Shard {
@@ -102,21 +105,45 @@ impl Shard {
         }
     }
 
-    pub(super) fn queue_courier_notice(
+    /// `summary` is the one that the commit has stored, if any.
+    pub(super) fn queue_commit_for_courier(
         &self,
         id: ConversationId,
         events: &[EncodedEvent],
-        changed_summary: Option<&ConversationSummary>,
+        summary: Option<&Arc<ConversationSummary>>,
     ) {
-        let conversation = self.actors.get(id).and_then(|actor| actor.conversation.as_ref());
-        let (Some(conversation), Some(last)) = (conversation, events.last()) else { return };
+        let kind = CommitKind::of_commit(summary.map(Arc::as_ref));
+        let event_bytes = events.iter().map(|event| event.record.payload.len()).sum();
+        if self.deps.courier_notifier.wants_commit(kind, event_bytes)
+            && let Some(commit) = self.build_pushed_commit(id, kind, events, summary)
+        {
+            self.deps.courier_notifier.queue_commit(commit);
+        }
+    }
 
-        let head = last.record.seq;
-        let is_start = events[0].record.seq.get() == 1;
-        let notice = match changed_summary {
-            Some(summary) => HeadNotice { head, is_start, ..HeadNotice::of_summary(summary) },
-            None => HeadNotice::of_plain_message(id, head),
-        };
-        self.deps.courier_notifier.queue_notice(conversation.site(), notice);
+    fn build_pushed_commit(
+        &self,
+        id: ConversationId,
+        kind: CommitKind,
+        events: &[EncodedEvent],
+        summary: Option<&Arc<ConversationSummary>>,
+    ) -> Option<PushedCommit> {
+        let site = self.actors.get(id)?.conversation.as_ref()?.site().clone();
+        let after = Seq::new(events.first()?.record.seq.get() - 1);
+        let head = events.last()?.record.seq;
+
+        let mut pushed_events = Vec::with_capacity(events.len());
+        for EncodedEvent { record, .. } in events {
+            // One commit may have both a message and its erasure.
+            let encoded_event = match summary {
+                Some(summary) => payload_for_readers(record, summary).ok()?,
+                None => record.payload.clone(),
+            };
+            let previous_public_seq = record.previous_public_seq;
+            pushed_events.push(PushedEvent { previous_public_seq, encoded_event });
+        }
+
+        let entry = LogEntry { site, conversation: id, after, head, kind };
+        Some(PushedCommit { entry, events: pushed_events, summary: summary.cloned() })
     }
 }

@@ -250,6 +250,8 @@ impl Shard {
         }
     }
 
+    /// The courier gets no push, because these events may span several commits. It finds them in
+    /// the commit log.
     fn publish_late_events(&mut self, id: ConversationId, events: &[EncodedEvent]) {
         if events.is_empty() {
             return;
@@ -257,7 +259,6 @@ impl Shard {
         if let Some(conversation) = self.actors.get(id).and_then(|r| r.conversation.as_ref()) {
             let summary = conversation.summary();
             self.queue_events_for_gateways(id, events, CommittedState::Whole(&summary));
-            self.queue_courier_notice(id, events, Some(&summary));
             self.deps.notifier.queue_changed_summary(Arc::new(summary), &self.deps.metrics);
         }
     }

@@ -3,6 +3,7 @@
 mod attach;
 mod cluster;
 mod commit;
+mod courier_stream;
 mod history_pages;
 mod inspection;
 mod journal_loss;

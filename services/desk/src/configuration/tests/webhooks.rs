@@ -36,7 +36,6 @@ fn issued_secret_does_not_follow_its_webhook_to_another_address() {
         let mut applied = shop(url);
         applied.inherit_hidden_fields(&stored, now);
         assert_eq!(applied.active_customer_cards().count(), active_customer_cards, "{url}");
-        assert!(!applied.has_prompt_subscribers());
     }
 }
 

@@ -249,14 +249,7 @@ impl SiteConfig {
             tickets: self.tickets.clone(),
             away_after_missed: self.away_after_missed,
             keep_card_numbers: self.privacy.keep_card_numbers,
-            has_prompt_subscribers: self.has_prompt_subscribers(),
         }
-    }
-
-    pub fn has_prompt_subscribers(&self) -> bool {
-        self.webhooks.iter().any(|webhook| !webhook.format.is_card())
-            || self.push_key.is_some()
-            || self.models.speech.is_some()
     }
 
     pub fn find_action(&self, name: &str) -> Option<SiteAction<'_>> {

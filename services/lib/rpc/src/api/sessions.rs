@@ -5,6 +5,7 @@ use super::command_reply::CommandReplyFuture;
 use crate::ApiError;
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_core::cluster::commit_log::{LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
@@ -342,6 +343,9 @@ pub trait Sessions: ConversationOwner + Send + Sync + 'static {
         &self,
         conversations: Vec<ConversationId>,
     ) -> Result<Vec<Seq>, ApiError>;
+
+    /// The conversations that have got events since a position in the commit log.
+    async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, ApiError>;
 
     /// Stores that these erasures must be done. They stay pending until `finish_erasures`.
     async fn add_pending_erasures(&self, erasures: Vec<PendingErasure>) -> Result<(), ApiError>;

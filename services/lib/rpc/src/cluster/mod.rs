@@ -22,6 +22,7 @@
 //!   reader who has received a lost event reads the conversation again.
 
 mod channels;
+mod courier_pushes;
 mod group_updates;
 mod membership;
 mod process_client;
@@ -37,7 +38,9 @@ pub use voter_clocks::VoterClocks;
 pub use voters::VoterClient;
 
 use crate::api::cluster_view::ClusterView;
+use crate::api::courier::{Courier, PushedCommit};
 use crate::api::presence::PresenceChange;
+use courier_pushes::CourierPusher;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::{NodeId, SiteId};
 use frontdesk_core::presence::{AgentView, NodeRole, PresenceAction, PresenceReply};
@@ -71,6 +74,7 @@ pub struct ClusterClient {
     own_node: OwnNode,
     clock: Arc<SteadyClock>,
     channels: Arc<ChannelPool>,
+    courier_pusher: CourierPusher,
     voter_client: VoterClient,
     view: watch::Receiver<Arc<ClusterView>>,
     agent_changes: broadcast::Sender<PresenceChange>,
@@ -141,6 +145,7 @@ impl ClusterClient {
             last_heartbeat_turn,
             own_node,
             clock,
+            courier_pusher: CourierPusher::new(channels.clone()),
             channels,
             voter_client,
             view,
@@ -180,6 +185,11 @@ impl ClusterClient {
     /// Whether the presence group knows this process.
     pub fn watch_joined(&self) -> watch::Receiver<bool> {
         self.joined.clone()
+    }
+
+    /// From now on, commits for this process's shards go to its courier without being encoded.
+    pub fn set_own_courier(&self, courier: &Arc<dyn Courier>) {
+        self.courier_pusher.set_own_courier(self.own_node.node_id.clone(), courier);
     }
 
     pub fn has_role(&self, role: NodeRole) -> bool {
@@ -245,5 +255,13 @@ impl ClusterClient {
     pub async fn leave_cluster(&self) -> Result<(), ApiError> {
         let node = self.own_node.node_id.clone();
         self.propose_action(PresenceAction::RemoveNode { node }).await.map(|_| ())
+    }
+}
+
+#[async_trait::async_trait]
+impl Courier for ClusterClient {
+    async fn observe_commits(&self, commits: Vec<PushedCommit>) -> Result<(), ApiError> {
+        let view = self.view.borrow().clone();
+        self.courier_pusher.push_to_owners(&view, commits).await
     }
 }

@@ -1,6 +1,9 @@
-//! The gRPC services of the four roles of the engine. Each file has the client, the server and the
-//! messages of one file in `proto/frontdesk/internal/v1`.
+//! The gRPC services of the four roles of the engine, and the one that takes pushes to the courier.
+//! Each file has the client, the server and the messages of one file in
+//! `proto/frontdesk/internal/v1`.
 
+mod commit_log;
+mod courier;
 mod declare;
 mod presence;
 mod queueing;
@@ -12,6 +15,7 @@ mod statistics;
 #[cfg(test)]
 mod transport_tests;
 
+pub(crate) use courier::CourierServer;
 pub(crate) use presence::PresenceServer;
 pub(crate) use queueing::QueueingServer;
 pub(crate) use routing::RoutingServer;

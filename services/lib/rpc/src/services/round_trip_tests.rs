@@ -2,6 +2,7 @@
 
 use super::presence::split_update;
 use crate::api::cluster_view::ClusterView;
+use crate::api::courier::PushedCommit;
 use crate::api::queueing::{QueuePosition, QueueView};
 use crate::api::routing::RoutingExplanation;
 use crate::api::sessions::{
@@ -11,6 +12,7 @@ use crate::api::sessions::{
 };
 use crate::api::voter::{ClusterUpdate, MembershipChange, PresenceGroupStatus, PresenceProposal};
 use crate::wire::Wire;
+use frontdesk_core::cluster::commit_log::LogPage;
 use frontdesk_core::conversation::{
     Command, ConversationOpening, ConversationSummary, TimerFilter,
 };
@@ -132,7 +134,7 @@ fn every_field_of_the_schema_survives_its_rust_type() {
     check!(ConversationFilter ConversationSummaryPage ConversationOpening StatisticsRecordPage);
     check!(TimerFilter TimerPage PendingErasure QueueView QueuePosition RoutingExplanation);
     check!(PresenceProposal PresenceReply PresenceGroupStatus MembershipChange);
-    check!(ClusterUpdate ClusterView);
+    check!(ClusterUpdate ClusterView LogPage PushedCommit);
     check!(EventPageQuery = ReadEventPageRequest);
     check!(ErasedDataRemnants = FinishErasuresResponse);
 }

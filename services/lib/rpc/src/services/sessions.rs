@@ -14,6 +14,7 @@ use crate::commands::{RemoteSessions, accept_link};
 use crate::deadline::{WithDeadlines, with_deadline};
 use crate::wire::{wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper};
 use bytes::Bytes;
+use frontdesk_core::cluster::commit_log::{LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
@@ -116,6 +117,9 @@ grpc_service! {
 
         fn read_stored_heads(conversations: Vec<ConversationId>) -> Vec<Seq>
             => ReadStoredHeadsRequest -> ReadStoredHeadsResponse.heads, any_sessions_node_route();
+
+        fn read_commit_log(&after: LogPosition) -> LogPage
+            => ReadCommitLogRequest -> LogPage, any_sessions_node_route();
 
         fn add_pending_erasures(erasures: Vec<PendingErasure>) -> ()
             => AddPendingErasuresRequest -> Empty, any_sessions_node_route();
