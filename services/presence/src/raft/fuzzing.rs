@@ -2,7 +2,7 @@
 //! they were valid. It panics if valid input breaks an invariant.
 
 use super::encoding::{decode_json, decode_snapshot, encode_json, encode_snapshot};
-use crate::raft::types::{LogEntry, RaftSnapshotMeta, TypeConfig, Vote};
+use crate::raft::types::{RaftEntry, RaftSnapshotMeta, TypeConfig, Vote};
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{PresenceAction, PresenceCommand, PresenceState, RequestId};
 use frontdesk_rpc::api::voter::MembershipChange;
@@ -36,7 +36,7 @@ pub fn fuzz_voter_request(bytes: &[u8]) -> bool {
         b'm' => is_valid_encoding::<MembershipChange>(body),
         b's' => is_valid_snapshot_encoding(body),
         // The forms stored in a voter's file.
-        b'e' => is_valid_encoding::<LogEntry>(body),
+        b'e' => is_valid_encoding::<RaftEntry>(body),
         b'd' => is_valid_encoding::<(Vote, RaftSnapshotMeta)>(body),
         _ => false,
     }

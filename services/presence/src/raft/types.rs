@@ -15,7 +15,7 @@ openraft::declare_raft_types!(
         Node = openraft::BasicNode,
 );
 
-pub(crate) type LogEntry = openraft::type_config::alias::EntryOf<TypeConfig>;
+pub(crate) type RaftEntry = openraft::type_config::alias::EntryOf<TypeConfig>;
 pub(crate) type LogId = openraft::type_config::alias::LogIdOf<TypeConfig>;
 pub(crate) type Vote = openraft::type_config::alias::VoteOf<TypeConfig>;
 pub(crate) type StoredMembership = openraft::type_config::alias::StoredMembershipOf<TypeConfig>;
@@ -25,7 +25,7 @@ pub(crate) type RaftSnapshot = openraft::type_config::alias::SnapshotOf<TypeConf
 
 #[cfg(test)]
 frontdesk_fakes::test_stored_samples!(
-    raft_entry: LogEntry,
+    raft_entry: RaftEntry,
     raft_snapshot: frontdesk_core::presence::PresenceState,
     raft_snapshot_meta: RaftSnapshotMeta,
     raft_vote: Vote,

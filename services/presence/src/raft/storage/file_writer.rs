@@ -6,7 +6,7 @@
 //! stopping. Meanwhile its Raft state may stand still, so nobody must rely on it.
 
 use super::sqlite_file::{RaftFile, StorageChange, is_temporary_error};
-use crate::raft::types::{LogEntry, RaftSnapshotMeta, SnapshotBytes, TypeConfig};
+use crate::raft::types::{RaftEntry, RaftSnapshotMeta, SnapshotBytes, TypeConfig};
 use frontdesk_runtime::supervision::spawn_vital_thread;
 use frontdesk_telemetry::metric_catalog;
 use openraft::storage::IOFlushed;
@@ -121,7 +121,7 @@ impl RaftFileWriter {
 
     /// Entries from `start` (inclusive) to `end` (exclusive), after all earlier calls have taken
     /// effect.
-    pub(super) async fn read_entries(&self, start: u64, end: u64) -> io::Result<Vec<LogEntry>> {
+    pub(super) async fn read_entries(&self, start: u64, end: u64) -> io::Result<Vec<RaftEntry>> {
         self.run_read_job(move |file| file.read_entries(start, end)).await
     }
 

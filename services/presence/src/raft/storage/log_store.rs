@@ -4,7 +4,7 @@
 use super::file_writer::RaftFileWriter;
 use super::sqlite_file::{CachedLog, MAX_CACHED_ENTRIES, StorageChange};
 use crate::raft::encoding::encode_json;
-use crate::raft::types::{LogEntry, LogId, TypeConfig, Vote};
+use crate::raft::types::{LogId, RaftEntry, TypeConfig, Vote};
 use openraft::OptionalSend;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use parking_lot::Mutex;
@@ -28,7 +28,7 @@ impl LogStore {
         Self { cached_log: Arc::new(Mutex::new(cached_log)), writer }
     }
 
-    async fn read_entries(&self, start: u64, end: u64) -> io::Result<Vec<LogEntry>> {
+    async fn read_entries(&self, start: u64, end: u64) -> io::Result<Vec<RaftEntry>> {
         let start = {
             let cached_log = self.cached_log.lock();
             let start = cached_log.purged_upto.map_or(start, |id| start.max(id.index + 1));
@@ -49,7 +49,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
     async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: RB,
-    ) -> io::Result<Vec<LogEntry>> {
+    ) -> io::Result<Vec<RaftEntry>> {
         let start = match range.start_bound() {
             Bound::Included(start) => *start,
             Bound::Excluded(before) => before + 1,
@@ -67,7 +67,11 @@ impl RaftLogReader<TypeConfig> for LogStore {
         Ok(self.cached_log.lock().vote)
     }
 
-    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<LogEntry>> {
+    async fn limited_get_log_entries(
+        &mut self,
+        start: u64,
+        end: u64,
+    ) -> io::Result<Vec<RaftEntry>> {
         self.read_entries(start, end.min(start.saturating_add(MAX_ENTRIES_PER_READ))).await
     }
 }
@@ -111,10 +115,10 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 
     async fn append<I>(&mut self, entries: I, flushed: IOFlushed<TypeConfig>) -> io::Result<()>
     where
-        I: IntoIterator<Item = LogEntry> + OptionalSend,
+        I: IntoIterator<Item = RaftEntry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let entries: Vec<LogEntry> = entries.into_iter().collect();
+        let entries: Vec<RaftEntry> = entries.into_iter().collect();
         let encoded = entries
             .iter()
             .map(|entry| Ok((entry.log_id.index, encode_json(entry)?)))

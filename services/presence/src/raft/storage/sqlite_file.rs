@@ -2,7 +2,7 @@
 //! thread may call them.
 
 use crate::raft::encoding::{decode_json, encode_json};
-use crate::raft::types::{LogEntry, LogId, RaftSnapshotMeta, SnapshotBytes, Vote};
+use crate::raft::types::{LogId, RaftEntry, RaftSnapshotMeta, SnapshotBytes, Vote};
 use frontdesk_core::format::DataFormat;
 use rusqlite::{Connection, OptionalExtension as _, params};
 use std::collections::BTreeMap;
@@ -54,7 +54,7 @@ pub(super) struct CachedLog {
     pub(super) committed: Option<LogId>,
     pub(super) purged_upto: Option<LogId>,
     /// The last entries of the log.
-    pub(super) last_entries: BTreeMap<u64, LogEntry>,
+    pub(super) last_entries: BTreeMap<u64, RaftEntry>,
 }
 
 pub(super) struct RaftFile {
@@ -102,7 +102,7 @@ impl RaftFile {
     }
 
     /// Entries from `start` (inclusive) to `end` (exclusive), in order.
-    pub(super) fn read_entries(&self, start: u64, end: u64) -> io::Result<Vec<LogEntry>> {
+    pub(super) fn read_entries(&self, start: u64, end: u64) -> io::Result<Vec<RaftEntry>> {
         let mut select = self
             .db
             .prepare_cached("SELECT entry FROM log WHERE idx >= ?1 AND idx < ?2 ORDER BY idx")

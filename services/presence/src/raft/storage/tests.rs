@@ -2,7 +2,7 @@
 //! copied during writes.
 
 use super::*;
-use crate::raft::types::{LogEntry, LogId, TypeConfig, Vote};
+use crate::raft::types::{LogId, RaftEntry, TypeConfig, Vote};
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt};
 use openraft::testing::log::{StoreBuilder, Suite};
 use openraft::{EntryPayload, StorageError};
@@ -29,8 +29,8 @@ fn log_id(index: u64) -> LogId {
     LogId { leader_id: leader, index }
 }
 
-fn blank_entries(range: std::ops::RangeInclusive<u64>) -> Vec<LogEntry> {
-    range.map(|index| LogEntry { log_id: log_id(index), payload: EntryPayload::Blank }).collect()
+fn blank_entries(range: std::ops::RangeInclusive<u64>) -> Vec<RaftEntry> {
+    range.map(|index| RaftEntry { log_id: log_id(index), payload: EntryPayload::Blank }).collect()
 }
 
 #[tokio::test]
