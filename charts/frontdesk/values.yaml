@@ -517,7 +517,7 @@ desk:
   extraContainers: []
 
 courier:
-  # -- Number of `courier` processes. They send email and webhooks, read email, and keep the search index. One process serves a whole site.
+  # -- Number of `courier` processes. They send email and webhooks, read email, and keep the search index. They share a site's lists, search and webhooks, but one process sends its email.
   replicas: 2
   # -- Seconds that a process has to stop before Kubernetes kills it.
   gracePeriodSeconds: 45

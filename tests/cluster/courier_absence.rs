@@ -1,4 +1,4 @@
-//! Tests that chats go on without a courier, and that couriers continue from each other's cursors.
+//! Tests that chats go on without a courier, and that couriers continue each other's work.
 
 use frontdesk_client::{Client, Login};
 use frontdesk_tests::cluster::TestCluster;

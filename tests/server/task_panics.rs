@@ -27,6 +27,7 @@ async fn service_returns_after_a_panic_of_each_task_that_restarts() {
         "routing.router",
         "sessions.shard",
         "courier.sites",
+        "courier.stream",
         "desk.retention",
         "backup.schedule",
         "gateway.board",

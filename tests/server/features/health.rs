@@ -98,11 +98,6 @@ async fn paused_site_shows_as_overdue() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn paused_subscriber_is_named() {
-    assert!(pause_task_and_read_health("courier.lane").await.contains("the subscriber"));
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn broken_webhook_shows_until_it_is_repaired() {
     let server = options_with_quick_checks().start_server().await;
     let administrator = server.supervisor().await;

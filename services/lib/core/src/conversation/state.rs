@@ -221,7 +221,7 @@ impl Conversation {
     }
 
     /// Whether the courier must learn of this event at once, because the visitor has probably left
-    /// and waits for it elsewhere. It finds other unread answers with its periodic check.
+    /// and waits for it elsewhere. Other answers first gather for `courier.check_secs`.
     pub fn is_answer_for_absent_visitor(&self, event: &Event) -> bool {
         let EventBody::Message { delivery, .. } = &event.body else { return false };
         delivery.is_some()

@@ -9,8 +9,9 @@
 //! - When a push of `sessions` may have been lost, it reports a gap, and `queueing` and `routing` read
 //!   the open conversations again. Chats are assigned while `queueing` is away.
 //! - When a gateway dies, its clients reconnect to any other one, and resume from their cursors.
-//! - When a courier dies, chats go on. The next owner of a site continues from the stored cursors,
-//!   so it may repeat a delivery.
+//! - When a courier dies, chats go on. The next owners of its shards continue from its stored
+//!   position in the commit log, so they may repeat the deliveries of its last second.
+//! - When a push to a courier is lost, the courier finds the commit in the log within a second.
 //! - When the Raft leader dies, the voters elect another in about a second. Callers repeat their
 //!   requests, and each takes effect only once, because it keeps its id.
 //! - Without a Raft quorum, open conversations continue, but no new one is assigned.
@@ -19,7 +20,8 @@
 //! - Without the database, senders get `Unavailable` and retry. The first connection that finds a
 //!   new primary closes all others of its process.
 //! - When a failover loses the last events of the journal, their owner tells the gateways, and each
-//!   reader who has received a lost event reads the conversation again.
+//!   reader who has received a lost event reads the conversation again. A courier whose position
+//!   was lost with them scans the conversations that have changed lately.
 
 mod channels;
 mod courier_pushes;

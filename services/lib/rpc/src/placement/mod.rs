@@ -1,8 +1,10 @@
 //! Follows the shard placement that the presence group decides. Together with the journal, this is
 //! responsible for promise P5 of the README: only one process writes to a conversation.
 //!
-//! A shard of `sessions` contains conversations, and a shard of `queueing`, `routing` or `courier`
-//! contains sites. The presence group, which has 1, 3 or 5 voters, gives each shard to one process.
+//! A shard of `sessions` contains conversations, a shard of `queueing` or `routing` contains sites,
+//! and a shard of `courier` contains both. The presence group, which has 1, 3 or 5 voters, gives
+//! each shard to one process.
+//!
 //! Every process sends a heartbeat each 500 ms, and the leader removes it after 3 s of silence
 //! (`cluster.node_ttl_seconds`). The leader does not count its own pauses as silence, and the Raft
 //! log, not a clock, decides which start of a process is the latest. Every 250 ms the leader plans

@@ -55,7 +55,7 @@ pub fn create_backup(
     }
     let partial_folder = PartialFolder::create_partial_folder(backup)?;
     let copy = partial_folder.partial_path();
-    // Cursors must not be ahead of the journal, or the courier would miss events after a restore.
+    // The courier must not be ahead of the journal, or it would miss events after a restore.
     let early_desk = copy.join(EARLY_DESK_FILE);
     copy_database(&data.join(desk::DESK_FILE_NAME), &early_desk)?;
     // The journal comes next. Files and accounts that it refers to are stored before it, so the
