@@ -8,7 +8,6 @@ mod articles;
 mod calendar;
 mod checker;
 mod customers;
-mod journal;
 pub(crate) mod known_bugs;
 mod ledger;
 mod outside;

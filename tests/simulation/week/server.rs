@@ -1,9 +1,9 @@
 //! Starts all roles as `frontdesk serve` does. They run until their runtime is dropped, which is a
 //! crash.
 
+use crate::memory_journal::MemoryJournal;
 use crate::week::api::Api;
 use crate::week::calendar::{DAY, read_clock};
-use crate::week::journal::MemoryJournal;
 use async_trait::async_trait;
 use frontdesk_assistant::BuiltInModel;
 use frontdesk_core::ids::{AttachmentId, SiteId};

@@ -16,16 +16,27 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 #[derive(Default)]
-pub(crate) struct MemoryJournal(Mutex<JournalModel>);
+pub(crate) struct MemoryJournal {
+    pub(crate) model: Mutex<JournalModel>,
+    /// Reads fail while this is set.
+    pub(crate) is_unreachable: AtomicBool,
+    /// Puts a bug into each page of the commit log.
+    pub(crate) damage_log_page: Option<fn(&mut LogPage)>,
+}
 
 impl MemoryJournal {
     async fn answer<T>(
         &self,
         work: impl FnOnce(&mut JournalModel) -> T,
     ) -> Result<T, JournalError> {
-        let answer = work(&mut self.0.lock());
+        if self.is_unreachable.load(Ordering::Relaxed) {
+            return Err(JournalError::Unavailable("the network is down".into()));
+        }
+
+        let answer = work(&mut self.model.lock());
         wait_for_simulated_work().await;
         Ok(answer)
     }
@@ -38,12 +49,16 @@ impl Journal for MemoryJournal {
     }
 
     fn append(&self, append: Append) -> BoxFuture<'static, AppendOutcome> {
-        let outcome = self.0.lock().append(&append);
+        let outcome = self.model.lock().append(&append);
         wait_for_simulated_work().map(|()| outcome).boxed()
     }
 
     async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, JournalError> {
-        self.answer(|model| model.commit_log.read_page(after)).await
+        let mut page = self.answer(|model| model.commit_log.read_page(after)).await?;
+        if let Some(damage_log_page) = self.damage_log_page {
+            damage_log_page(&mut page);
+        }
+        Ok(page)
     }
 
     async fn read_commit_log_end(&self) -> Result<LogPosition, JournalError> {
@@ -95,7 +110,7 @@ impl Journal for MemoryJournal {
         id: ConversationId,
         snapshot: Snapshot,
     ) -> Result<(), JournalError> {
-        let mut model = self.0.lock();
+        let mut model = self.model.lock();
         if model.snapshots.get(&id).is_none_or(|old| old.seq < snapshot.seq) {
             model.snapshots.insert(id, snapshot);
         }
