@@ -9,21 +9,29 @@
 //! longer change a cursor. It still tells the new owner where to go on: each shard continues from the
 //! newest row that names it and has a position.
 //!
-//! A row also counts its saves. If the database has lost the latest ones in a failover, the count is
-//! too low for the next save. The courier then starts again from the position that is left, and so
-//! writes the lost cursors and list rows again.
+//! A courier that is cut off from `presence` may still believe that it owns a shard. The two would
+//! close each other's rows for ever, so a row names the epochs, and the courier with the lower one
+//! gives way. It does that only from its second claim on, because epochs begin again after a restore.
+//!
+//! A failover of this database may take back the latest list rows and cursors, which a courier believes
+//! to be stored. A claim therefore ends when the database restarts. The courier then starts again from
+//! the position that is left, and so repeats the lost writes.
 
 use super::records::{CursorKey, SubscriberCursor};
 use super::store::build_cursor_changes;
 use crate::store::CourierStore;
 use frontdesk_core::cluster::commit_log::LogPosition;
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::ids::Epoch;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::desk::{DeskStoreError, Row, StoreResult, as_json, as_list};
 use frontdesk_desk_store::sql;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-const IS_STILL_CLAIMED: &str = "generation = $1 AND saves >= $2 AND NOT is_closed";
+const DATABASE_RUN: &str = "/*sqlite 0*/
+    /*postgres (extract(epoch FROM pg_postmaster_start_time()) * 1000)::bigint*/";
+/// `DATABASE_RUN` must follow.
+const IS_CLAIMED_IN_RUN: &str = "generation = $1 AND NOT is_closed AND database_run =";
 /// Two couriers that claim at the same time choose the same generation, and one must try again.
 const MAX_CLAIM_ATTEMPTS: u32 = 8;
 
@@ -31,8 +39,9 @@ const MAX_CLAIM_ATTEMPTS: u32 = 8;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct ShardClaim {
     generation: u64,
-    saves: u64,
 }
+
+pub(crate) type ShardEpochs = BTreeMap<ShardId, Epoch>;
 
 /// A position in the log, and the time at which it was the log's end.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -46,19 +55,38 @@ pub(crate) type ShardGroup = (BTreeSet<ShardId>, StreamPosition);
 
 struct PositionRow {
     generation: u64,
-    shards: BTreeSet<ShardId>,
+    shards: ShardEpochs,
     is_closed: bool,
     position: Option<StreamPosition>,
 }
 
+impl PositionRow {
+    fn list_shards(&self) -> BTreeSet<ShardId> {
+        self.shards.keys().copied().collect()
+    }
+}
+
 impl CourierStore {
-    /// Returns where the shards continue. Those that no courier has had begin with the log.
+    /// Those of the shards that another courier has claimed with a higher epoch.
+    pub(crate) async fn list_superseded_shards(
+        &self,
+        shards: &ShardEpochs,
+    ) -> StoreResult<BTreeSet<ShardId>> {
+        let rows = self.list_positions().await?;
+        let claimed = rows.into_iter().filter(|row| !row.is_closed).flat_map(|row| row.shards);
+        let superseded =
+            claimed.filter(|(shard, epoch)| shards.get(shard).is_some_and(|own| own < epoch));
+        Ok(superseded.map(|(shard, _)| shard).collect())
+    }
+
+    /// A claim of no shards only closes the `previous` one. Returns where the shards continue.
+    /// Those that no courier has had begin with the log.
     ///
     /// # Errors
     /// `Missing` if the caller has lost its `previous` claim, so that its memory may be outdated.
     pub(crate) async fn claim_shards(
         &self,
-        shards: &BTreeSet<ShardId>,
+        shards: &ShardEpochs,
         previous: Option<ShardClaim>,
     ) -> StoreResult<(ShardClaim, Vec<ShardGroup>)> {
         let mut attempts = 1;
@@ -80,30 +108,31 @@ impl CourierStore {
             self.execute(delete).await?;
         }
 
-        Ok((ShardClaim { generation, saves: 0 }, group_shards(shards, rows)))
+        Ok((ShardClaim { generation }, group_shards(shards.keys().copied().collect(), rows)))
     }
 
     async fn insert_claim(
         &self,
-        shards: &BTreeSet<ShardId>,
+        shards: &ShardEpochs,
         previous: Option<ShardClaim>,
     ) -> StoreResult<u64> {
         let rows = self.list_positions().await?;
         let generation = rows.first().map_or(1, |newest| newest.generation + 1);
-        let overlapping =
-            rows.iter().filter(|row| !row.is_closed && !row.shards.is_disjoint(shards));
+        let overlapping = rows.iter().filter(|row| {
+            !row.is_closed && row.shards.keys().any(|shard| shards.contains_key(shard))
+        });
 
         // The insert goes first, because its key lets only one claim at a time close rows.
         let mut statements = vec![sql!(
-            "INSERT INTO stream_positions (generation, shards) VALUES ($1, $2)",
+            "INSERT INTO stream_positions (generation, shards, database_run)
+            VALUES ($1, $2, {DATABASE_RUN})",
             generation,
             as_json(shards),
         )];
         statements.extend(previous.map(|claim| {
             let close = sql!(
-                "UPDATE stream_positions SET is_closed = true WHERE {IS_STILL_CLAIMED}",
+                "UPDATE stream_positions SET is_closed = true WHERE {IS_CLAIMED_IN_RUN} {DATABASE_RUN}",
                 claim.generation,
-                claim.saves,
             );
             close.or_missing("claim")
         }));
@@ -130,25 +159,21 @@ impl CourierStore {
     /// `Missing` if the claim is lost. Nothing is stored then.
     pub(crate) async fn save_progress(
         &self,
-        claim: &mut ShardClaim,
+        claim: ShardClaim,
         position: Option<&StreamPosition>,
         cursors: Vec<(CursorKey<'_>, &SubscriberCursor)>,
     ) -> StoreResult<()> {
         let update = sql!(
-            "UPDATE stream_positions SET saves = $2::bigint + 1,
-                log_position = coalesce($3, log_position), read_at = coalesce($4, read_at)
-            WHERE {IS_STILL_CLAIMED}",
+            "UPDATE stream_positions
+            SET log_position = coalesce($2, log_position), read_at = coalesce($3, read_at)
+            WHERE {IS_CLAIMED_IN_RUN} {DATABASE_RUN}",
             claim.generation,
-            claim.saves,
             position.map(|position| as_json(&position.log)),
             position.map(|position| position.read_at),
         );
         let mut statements = vec![update.or_missing("claim")];
         statements.extend(build_cursor_changes(cursors));
-        self.transaction(statements).await?;
-
-        claim.saves += 1;
-        Ok(())
+        self.transaction(statements).await.map(drop)
     }
 }
 
@@ -164,13 +189,13 @@ fn read_position_row(row: &mut Row) -> StoreResult<PositionRow> {
 }
 
 /// `rows` begin with the newest.
-fn group_shards(shards: &BTreeSet<ShardId>, rows: Vec<PositionRow>) -> Vec<ShardGroup> {
-    let mut left = shards.clone();
+fn group_shards(mut left: BTreeSet<ShardId>, rows: Vec<PositionRow>) -> Vec<ShardGroup> {
     let mut groups = Vec::new();
     for row in rows {
+        let shards = row.list_shards();
         let Some(position) = row.position else { continue };
-        groups.push((&left & &row.shards, position));
-        left = &left - &row.shards;
+        groups.push((&left & &shards, position));
+        left = &left - &shards;
     }
 
     groups.push((left, StreamPosition::default()));
@@ -184,9 +209,9 @@ fn list_superseded_generations(rows: &[PositionRow]) -> Vec<u64> {
     let mut covered = BTreeSet::new();
     let mut superseded = Vec::new();
     for (index, row) in rows.iter().enumerate() {
-        let is_needed = row.position.is_some() && !row.shards.is_subset(&covered);
+        let is_needed = row.position.is_some() && !row.list_shards().is_subset(&covered);
         if is_needed {
-            covered.extend(row.shards.iter().copied());
+            covered.extend(row.list_shards());
         } else if row.is_closed && index > 0 {
             superseded.push(row.generation);
         }

@@ -39,7 +39,7 @@ CREATE TABLE stream_positions (
     generation bigint PRIMARY KEY,
     shards text NOT NULL,
     is_closed boolean NOT NULL DEFAULT false,
-    saves bigint NOT NULL DEFAULT 0,
+    database_run bigint NOT NULL,
     log_position text,
     read_at bigint NOT NULL DEFAULT 0
 );

@@ -146,16 +146,14 @@ impl SubscriberCaller {
     ) -> CallResult {
         let CourierContext { store, clock, .. } = &self.context;
         let conversation = cursor.conversation;
-        // The log or a replay may name a conversation that has been deleted since.
-        if matches!(error, ApiError::NotFound(_))
-            && store.is_conversation_deleted(conversation).await == Ok(true)
-        {
+        // The conversation has been deleted since, or a failover has taken all of its events back.
+        if let ApiError::NotFound(_) = error {
             let cursor = SubscriberCursor { due_at: None, ..without_failure(cursor) };
             return CallResult { cursor, keeps_due_time: true, read_summary: None };
         }
 
         count_batch(subscription.profile.kind, "unreadable");
-        if !matches!(error, ApiError::Internal(_) | ApiError::NotFound(_)) {
+        if !matches!(error, ApiError::Internal(_)) {
             tracing::debug!(%conversation, %error, "failed to read events, retrying");
             return postpone_cursor(cursor, clock.now(), PAUSE_WHILE_UNAVAILABLE);
         }
@@ -166,9 +164,7 @@ impl SubscriberCaller {
             %error,
             "cannot read a conversation, its email, webhooks and search wait; retrying in 10 minutes"
         );
-        if let ApiError::Internal(_) = error {
-            store.report_bug(&subscription.site, Some(conversation), clock.now()).await;
-        }
+        store.report_bug(&subscription.site, Some(conversation), clock.now()).await;
         postpone_cursor(cursor, clock.now(), PAUSE_AFTER_DEFECT)
     }
 }

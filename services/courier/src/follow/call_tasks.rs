@@ -2,6 +2,7 @@
 
 use super::call::{PAUSE_AFTER_DEFECT, SubscriberCaller, postpone_cursor};
 use super::open_cursors::{CallResult, OpenCursors, PlannedCall};
+use super::stream_link::MAX_AGE_OF_PUSH;
 use super::subscription::Subscription;
 use crate::cursors::records::SubscriberCursor;
 use frontdesk_core::cluster::shard::ShardId;
@@ -17,8 +18,6 @@ use tokio_util::sync::CancellationToken;
 /// Time that running calls get to finish when their shard leaves. An aborted call may have sent a
 /// reply without recording it.
 const CALL_STOP_GRACE: Duration = Duration::from_secs(2);
-/// A call that has waited longer for its turn reads the journal, so that it sees an erasure.
-const MAX_AGE_OF_PUSH: Duration = Duration::from_secs(2);
 
 pub(super) type EndedCall = Result<(Id, Option<CallResult>), JoinError>;
 

@@ -29,9 +29,9 @@ const GAUGE_INTERVAL: Duration = Duration::from_secs(1);
 const STOP_GRACE: Duration = Duration::from_secs(4);
 
 pub(crate) struct Follower {
-    /// Its `owned_shards` change only while `running` is locked, so that no task starts for a released
-    /// shard.
     deps: StreamDeps,
+    /// Changed only while `running` is locked, so that no task starts for a released shard.
+    owned_shards: ShardOwnership,
     endless_tasks: Supervisor,
     running: Mutex<RunningTasks>,
 }
@@ -49,17 +49,19 @@ impl Follower {
         owned_shards: ShardOwnership,
     ) -> Arc<Self> {
         let pages = PageReader::new(context.sessions.clone());
+        let owned = ShardId::all().filter(|shard| owned_shards.owns_shard(*shard));
+        let owned = owned.map(|shard| (shard, Epoch::default())).collect();
         let deps = StreamDeps {
             context: context.clone(),
             sites: Arc::new(SiteCatalog::new(context.store.clone(), jobs)),
-            link: Arc::new(StreamLink::new(context.clock.now())),
+            link: Arc::new(StreamLink::new(owned, context.clock.now())),
             caller: Arc::new(SubscriberCaller { context: context.clone(), pages }),
-            owned_shards,
         };
         let endless_tasks = Supervisor::new();
         endless_tasks.spawn_restarting("courier.stream", with_clone(&deps, follow_stream));
 
-        let follower = Arc::new(Self { deps, endless_tasks, running: Mutex::default() });
+        let follower =
+            Arc::new(Self { deps, owned_shards, endless_tasks, running: Mutex::default() });
         let following =
             with_clone(&follower, |follower| async move { follower.follow_sites().await });
         follower.endless_tasks.spawn_restarting("courier.sites", following);
@@ -74,9 +76,9 @@ impl Follower {
 
     fn add_shards(&self, shards: &[(ShardId, Epoch)]) {
         let mut running = self.running.lock();
-        let owned_shards = &self.deps.owned_shards;
+        let owned_shards = &self.owned_shards;
         owned_shards.add_owned_shards(shards.iter().map(|(shard, _)| *shard));
-        self.deps.link.ownership_change.notify_one();
+        self.deps.link.owned.send_modify(|owned| owned.extend(shards.iter().copied()));
 
         if running.singletons.is_empty() && owned_shards.owns_shard(COURIER_SINGLETON_SHARD) {
             let start_singleton = |job: Arc<dyn CourierJob>| {
@@ -94,7 +96,7 @@ impl Follower {
     }
 
     fn owns_site(&self, site: &SiteId) -> bool {
-        self.deps.owned_shards.owns_shard(ShardId::of_site(site))
+        self.owned_shards.owns_shard(ShardId::of_site(site))
     }
 
     /// Never returns.
@@ -149,8 +151,8 @@ impl Follower {
     /// Returns the tasks that must stop.
     fn remove_shards(&self, shards: &[ShardId]) -> Vec<Supervisor> {
         let mut running = self.running.lock();
-        self.deps.owned_shards.remove_shards(shards);
-        self.deps.link.ownership_change.notify_one();
+        self.owned_shards.remove_shards(shards);
+        self.deps.link.owned.send_modify(|owned| owned.retain(|shard, _| !shards.contains(shard)));
 
         let lost = running.sites.extract_if(.., |id, _| !self.owns_site(id));
         let mut tasks = Vec::from_iter(lost.map(|(_, task)| task));
@@ -169,7 +171,6 @@ impl Courier for Follower {
     }
 }
 
-/// Epochs are not needed: the new owner's claim rejects the saves of a former one.
 #[async_impl]
 impl ShardHost for Follower {
     async fn acquire_shards(&self, shards: &[(ShardId, Epoch)]) -> Result<(), AcquireError> {

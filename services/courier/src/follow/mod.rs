@@ -33,6 +33,7 @@
 mod call;
 mod call_group;
 mod call_tasks;
+mod delays;
 mod follower;
 mod metrics;
 mod open_cursors;

@@ -9,10 +9,10 @@
 //! Memory has no timers. A cursor that becomes due later, or for which its subscriber has no room,
 //! is stored, and is called when the table names it. It may therefore leave memory at any time.
 
+use super::delays::EventDelays;
 use super::pushed_events::{ConversationTail, PushedEvents};
-use super::subscriber::Pace;
 use super::subscription::{Subscription, SubscriptionId};
-use crate::cursors::records::{CursorKey, SubscriberCursor};
+use crate::cursors::records::{CursorKey, NOTHING_OWED, SubscriberCursor};
 use frontdesk_core::cluster::commit_log::{CommitKind, LogEntry};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
@@ -30,14 +30,8 @@ const MAX_CONVERSATIONS: usize = 50_000;
 const IDLE_READS_OF_LIVE_CHAT: u64 = 900;
 const IDLE_READS_OF_OTHERS: u64 = 60;
 const READS_BETWEEN_SWEEPS: u64 = 30;
-
-/// A live chat gathers its events for search and reports at least this long.
-const SHORTEST_QUIET_DELAY: Millis = Millis::from_secs(5);
-/// With many chats the delays grow, so that search takes only four live chats a second, and lists
-/// take the plain messages of a hundred. Most chats of a large team are then indexed once.
-const QUIET_DELAY_PER_CHAT: u64 = 250;
-const LIST_DELAY_PER_CHAT: u64 = 10;
-const LONGEST_DELAY: Millis = Millis::from_mins(10);
+/// The log may have passed an older start, and its conversation may have left memory since.
+const MAX_AGE_OF_TRUSTED_START: Millis = Millis::from_secs(5);
 
 /// Rows by conversation and subscriber.
 pub(super) type StoredCursors = BTreeMap<(ConversationId, String), SubscriberCursor>;
@@ -65,6 +59,11 @@ struct OpenCursor {
     is_running: bool,
     /// The time for which events have asked that arrived during the call.
     news_due_at: Option<Timestamp>,
+    /// The last event that the row knew of from which this cursor was made. If the log names such
+    /// an event as new, a failover has taken back the one that the row meant.
+    unconfirmed_head: Seq,
+    /// The running call has begun with events after this one that have been taken back.
+    taken_back_after: Option<Seq>,
     /// Also true while it is unknown whether a write has succeeded.
     may_have_row: bool,
     is_changed: bool,
@@ -73,6 +72,16 @@ struct OpenCursor {
 impl OpenCursor {
     fn is_unsaved(&self) -> bool {
         self.is_changed && (self.may_have_row || self.cursor.is_waiting())
+    }
+
+    /// The first entry of the log for this cursor begins after this event.
+    fn confirm_row(&mut self, after: Seq) {
+        if after < std::mem::take(&mut self.unconfirmed_head) {
+            self.cursor.seq = self.cursor.seq.min(after);
+            self.cursor.head = after;
+            self.taken_back_after = self.is_running.then_some(after);
+            self.is_changed = true;
+        }
     }
 
     /// `due_at` is `None` if the subscriber does not want the new events.
@@ -108,23 +117,22 @@ impl OpenConversation {
         self.cursors.iter_mut().find(|open| open.subscription.id == id)
     }
 
-    fn add_cursor(
-        &mut self,
-        subscription: &Arc<Subscription>,
-        cursor: SubscriberCursor,
-        may_have_row: bool,
-    ) -> &mut OpenCursor {
+    fn add_cursor(&mut self, subscription: &Arc<Subscription>, cursor: SubscriberCursor) {
         // A removed subscriber of the same name would write the same row.
         self.cursors.retain(|open| open.subscription.profile.name != subscription.profile.name);
-        self.cursors.push_mut(OpenCursor {
+        let may_have_row = cursor.is_waiting();
+        let handled = if cursor.seq == NOTHING_OWED { Seq::ZERO } else { cursor.seq };
+        self.cursors.push(OpenCursor {
             subscription: subscription.clone(),
             shard: subscription.shard_of_cursor(cursor.conversation),
+            unconfirmed_head: cursor.head.max(handled),
             cursor,
             is_running: false,
             news_due_at: None,
+            taken_back_after: None,
             may_have_row,
             is_changed: false,
-        })
+        });
     }
 }
 
@@ -134,7 +142,7 @@ struct CallLoad {
     running: BTreeMap<SubscriptionId, usize>,
     /// These subscribers have due rows. New work goes behind those, or they would never get a turn.
     backlogs: BTreeMap<SubscriptionId, Arc<Subscription>>,
-    planned: Vec<PlannedCall>,
+    planned: Vec<(Arc<Subscription>, SubscriberCursor)>,
 }
 
 impl CallLoad {
@@ -142,7 +150,7 @@ impl CallLoad {
         self.running.get(&subscription.id).copied().unwrap_or(0)
     }
 
-    fn start_if_due(&mut self, open: &mut OpenCursor, pushed: &PushedEvents, now: Timestamp) {
+    fn start_if_due(&mut self, open: &mut OpenCursor, now: Timestamp) {
         let subscription = &open.subscription;
         if open.is_running || open.cursor.due_at.is_none_or(|due_at| due_at > now) {
             return;
@@ -153,20 +161,18 @@ impl CallLoad {
         {
             self.backlogs.insert(subscription.id, subscription.clone());
         } else {
-            self.start_call(open, pushed);
+            self.start_call(open);
         }
     }
 
-    fn start_call(&mut self, open: &mut OpenCursor, pushed: &PushedEvents) {
+    fn start_call(&mut self, open: &mut OpenCursor) {
         if open.subscription.is_removed() {
             return;
         }
 
         open.is_running = true;
         *self.running.entry(open.subscription.id).or_default() += 1;
-        let cursor = open.cursor.clone();
-        let pushed = pushed.find_events_after(cursor.seq, cursor.head);
-        self.planned.push(PlannedCall { subscription: open.subscription.clone(), cursor, pushed });
+        self.planned.push((open.subscription.clone(), open.cursor.clone()));
     }
 
     fn count_ended_call(&mut self, id: SubscriptionId) {
@@ -183,14 +189,24 @@ pub(super) struct OpenCursors {
     changed: BTreeSet<ConversationId>,
     calls: CallLoad,
     log_reads: u64,
-    /// Lists and email see the plain messages of a live chat after this time.
-    plain_message_delay: Millis,
+    delays: EventDelays,
+    live_chats: usize,
+    /// No courier has handled a conversation that began later, unless it is here.
+    trusts_starts_from: Timestamp,
 }
 
 impl OpenCursors {
     pub(super) fn new(plain_message_delay: Millis) -> Self {
-        let (conversations, changed, calls) = Default::default();
-        Self { conversations, changed, calls, log_reads: 0, plain_message_delay }
+        let (conversations, changed, calls, log_reads, live_chats, trusts_starts_from) =
+            Default::default();
+        let delays = EventDelays::new(plain_message_delay);
+        Self { conversations, changed, calls, log_reads, delays, live_chats, trusts_starts_from }
+    }
+
+    /// Call it when shards arrive. A push that is late may start a conversation which their former
+    /// owner has handled.
+    pub(super) fn distrust_earlier_starts(&mut self, now: Timestamp) {
+        self.trusts_starts_from = now;
     }
 
     pub(super) fn has_cursor(&self, conversation: ConversationId, id: SubscriptionId) -> bool {
@@ -207,15 +223,18 @@ impl OpenCursors {
         now: Timestamp,
     ) -> bool {
         let entry = commit.entry.clone();
+        let trusted_from = self.trusts_starts_from.max(now - MAX_AGE_OF_TRUSTED_START);
+        let is_new = entry.after == Seq::ZERO
+            && commit.summary.as_ref().is_some_and(|summary| summary.started_at >= trusted_from);
         let open = self.change_conversation(entry.conversation);
         open.pushed.add_commit(commit);
 
         let mut needs_log = false;
         for subscription in subscriptions {
             let open = self.conversations.entry(entry.conversation).or_default();
-            if entry.after == Seq::ZERO && open.find_cursor(subscription.id).is_none() {
+            if is_new && open.find_cursor(subscription.id).is_none() {
                 let cursor = SubscriberCursor::finished_at(entry.conversation, Seq::ZERO);
-                open.add_cursor(subscription, cursor, false);
+                open.add_cursor(subscription, cursor);
             }
 
             if open.find_cursor(subscription.id).is_some_and(|open| open.cursor.head >= entry.after)
@@ -242,15 +261,16 @@ impl OpenCursors {
             let open = self.conversations.entry(entry.conversation).or_default();
             if open.find_cursor(subscription.id).is_none() {
                 let row = stored.remove(&(entry.conversation, subscription.profile.name.clone()));
-                let has_row = row.is_some();
                 let finished = SubscriberCursor::finished_at(entry.conversation, entry.after);
-                // A row may be ahead of the position, with events that a failover has taken back.
-                let cursor = row.map_or(finished, |row| SubscriberCursor {
-                    seq: row.seq.min(entry.after),
-                    head: entry.after,
-                    ..row
+                let cursor = row.map_or(finished, |row| {
+                    let seq = if row.seq == NOTHING_OWED { entry.after } else { row.seq };
+                    SubscriberCursor { seq, ..row }
                 });
-                open.add_cursor(subscription, cursor, has_row).is_changed = has_row;
+                open.add_cursor(subscription, cursor);
+            }
+
+            if let Some(open) = open.find_cursor(subscription.id) {
+                open.confirm_row(entry.after);
             }
             self.raise_head(entry, subscription, now);
         }
@@ -274,39 +294,33 @@ impl OpenCursors {
             return;
         }
 
-        conversation.is_live = entry.kind != CommitKind::Change;
+        let is_live = entry.kind != CommitKind::Change;
+        self.live_chats += usize::from(is_live);
+        self.live_chats -= usize::from(std::mem::replace(&mut conversation.is_live, is_live));
         open.raise_head(entry.head, due_at);
         if due_at == Some(now) && open.cursor.attempts == 0 {
-            self.calls.start_if_due(open, &conversation.pushed, now);
+            self.calls.start_if_due(open, now);
         }
     }
 
     /// `None` if the subscriber does not want these events.
     fn delay_of_entry(&self, entry: &LogEntry, subscription: &Subscription) -> Option<Millis> {
-        let chats = self.conversations.len() as u64;
-        let grow =
-            |delay: Millis, per_chat| delay.max(Millis::new(chats * per_chat).min(LONGEST_DELAY));
-        let is_without_email = || {
-            let open = self.conversations.get(&entry.conversation);
-            open.and_then(|open| open.pushed.latest_summary())
-                .is_some_and(|s| !s.may_concern_email())
-        };
-
-        match (subscription.profile.pace, entry.kind) {
-            (Pace::Prompt, _) | (_, CommitKind::Change) => Some(Millis::ZERO),
-            (Pace::WhenQuiet, _) => {
-                Some(grow(SHORTEST_QUIET_DELAY.min(self.plain_message_delay), QUIET_DELAY_PER_CHAT))
-            }
-            (_, CommitKind::LiveChange) => Some(Millis::ZERO),
-            (Pace::OnChange, _) => None,
-            (Pace::ForEmail, _) if is_without_email() => None,
-            (Pace::ForEmail, _) => Some(self.plain_message_delay),
-            (Pace::ForLists, _) => Some(grow(self.plain_message_delay, LIST_DELAY_PER_CHAT)),
-        }
+        let open = self.conversations.get(&entry.conversation);
+        let summary = open.and_then(|open| open.pushed.latest_summary());
+        let may_concern_email = summary.is_none_or(ConversationSummary::may_concern_email);
+        self.delays.delay_of_commit(subscription.profile.pace, entry.kind, may_concern_email)
     }
 
+    /// The events are looked up only now, because a later push may have erased them.
     pub(super) fn take_planned_calls(&mut self) -> Vec<PlannedCall> {
-        std::mem::take(&mut self.calls.planned)
+        let planned = std::mem::take(&mut self.calls.planned).into_iter();
+        let with_events = planned.map(|(subscription, cursor)| {
+            let open = self.conversations.get(&cursor.conversation);
+            let pushed =
+                open.and_then(|open| open.pushed.find_events_after(cursor.seq, cursor.head));
+            PlannedCall { subscription, cursor, pushed }
+        });
+        with_events.collect()
     }
 
     /// Without a result, the call has not run or was aborted, and its cursor stays due.
@@ -323,11 +337,15 @@ impl OpenCursors {
         let mut cursors = conversation.cursors.iter_mut();
         let Some(open) = cursors.find(|open| open.subscription.id == id) else { return };
         let news_due_at = open.news_due_at.take();
+        let taken_back_after = open.taken_back_after.take();
         open.is_running = false;
         open.is_changed = true;
         let Some(CallResult { mut cursor, keeps_due_time, read_summary }) = result else { return };
 
-        if let Some((summary, head)) = read_summary {
+        if let Some(after) = taken_back_after {
+            cursor.seq = cursor.seq.min(after);
+            cursor.head = after;
+        } else if let Some((summary, head)) = read_summary {
             conversation.pushed.add_read_summary(summary, head);
         }
         let news_due_at = news_due_at.filter(|_| open.cursor.head > cursor.head && !keeps_due_time);
@@ -338,7 +356,7 @@ impl OpenCursors {
 
         // Otherwise it waits for the table, so that a subscriber that is busy is not called in a loop.
         if (has_moved && !keeps_due_time) || news_due_at.is_some() {
-            self.calls.start_if_due(open, &conversation.pushed, now);
+            self.calls.start_if_due(open, now);
         }
     }
 
@@ -371,8 +389,11 @@ impl OpenCursors {
     }
 
     /// Call it after the entries of a read that has reached the end of the log.
-    pub(super) fn count_log_read(&mut self) {
+    pub(super) fn finish_log_read(&mut self, entries: &[LogEntry], now: Timestamp) {
+        self.delays.count_messages(entries, now);
+        self.delays.set_live_chats(self.live_chats);
         self.log_reads += 1;
+
         let is_full = self.conversations.len() > MAX_CONVERSATIONS;
         if !is_full && !self.log_reads.is_multiple_of(READS_BETWEEN_SWEEPS) {
             return;
@@ -380,15 +401,20 @@ impl OpenCursors {
 
         // A conversation stays until the log has confirmed its last push, or that would come again.
         self.conversations.retain(|id, open| {
-            let idle_reads = match open.is_live {
-                _ if is_full => 1,
-                true => IDLE_READS_OF_LIVE_CHAT,
-                false => IDLE_READS_OF_OTHERS,
-            };
+            let usual = if open.is_live { IDLE_READS_OF_LIVE_CHAT } else { IDLE_READS_OF_OTHERS };
+            let idle_reads = if is_full { 1 } else { usual };
             self.log_reads < open.changed_at_read + idle_reads
                 || self.changed.contains(id)
                 || open.cursors.iter().any(|open| open.is_running)
         });
+        self.count_live_chats();
+        if is_full {
+            self.distrust_earlier_starts(now);
+        }
+    }
+
+    fn count_live_chats(&mut self) {
+        self.live_chats = self.conversations.values().filter(|open| open.is_live).count();
     }
 
     /// Their calls must have ended, and their cursors must be saved.
@@ -397,6 +423,7 @@ impl OpenCursors {
             open.cursors.retain(|open| !shards.contains(&open.shard));
             !open.cursors.is_empty()
         });
+        self.count_live_chats();
     }
 
     pub(super) fn note_due_rows(&mut self, subscription: &Arc<Subscription>) {
@@ -424,7 +451,7 @@ impl OpenCursors {
         for row in rows {
             let id = row.conversation;
             if self.change_conversation(id).find_cursor(subscription.id).is_none() {
-                self.change_conversation(id).add_cursor(subscription, row.clone(), true);
+                self.change_conversation(id).add_cursor(subscription, row.clone());
             }
 
             let Some(conversation) = self.conversations.get_mut(&id) else { continue };
@@ -438,7 +465,7 @@ impl OpenCursors {
             } else {
                 open.cursor = open.cursor.merged_with_row(row);
                 open.may_have_row = true;
-                self.calls.start_call(open, &conversation.pushed);
+                self.calls.start_call(open);
             }
         }
 

@@ -159,7 +159,8 @@ async fn advance_replay(
     let due = store.list_due_cursors(site, name, None, now, MAX_DUE_DURING_REPLAY).await?;
     if due.len() < MAX_DUE_DURING_REPLAY as usize {
         let (conversations, next) = scan_next_page(context, site, from, progress).await?;
-        let rewinds = conversations.into_iter().map(|id| (subscription.cursor_key(id), from));
+        let own = conversations.iter().filter(|one| one.site == *site);
+        let rewinds = own.map(|one| (subscription.cursor_key(one.id), from));
         store.rewind_cursors(rewinds.collect(), now).await?;
         store.save_replay_progress(site, name, number, Some(next)).await?;
     }

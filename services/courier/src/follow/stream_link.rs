@@ -1,14 +1,19 @@
 //! The part of the stream's reader that other tasks use. It outlasts a restart of the reader.
 
+use crate::cursors::positions::ShardEpochs;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::api::courier::PushedCommit;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 use tokio::sync::{Notify, watch};
+use tokio::time::Instant;
 
 /// Further pushes are dropped, and the reader finds them in the log.
 const MAX_WAITING_COMMITS: usize = 8_192;
+/// Older events are read from the journal, because they may have been erased meanwhile.
+pub(super) const MAX_AGE_OF_PUSH: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct StreamStatus {
@@ -23,23 +28,27 @@ pub(super) struct StreamStatus {
 }
 
 pub(super) struct StreamLink {
-    commits: Mutex<Vec<PushedCommit>>,
+    commits: Mutex<Vec<(Instant, PushedCommit)>>,
     has_commits: Notify,
-    pub(super) ownership_change: Notify,
+    /// The shards that `presence` has given to this courier.
+    pub(super) owned: watch::Sender<ShardEpochs>,
+    /// The shards that this process has claimed before, with their epochs then.
+    pub(super) once_claimed: Mutex<ShardEpochs>,
     pub(super) status: watch::Sender<StreamStatus>,
 }
 
 impl StreamLink {
-    pub(super) fn new(now: Timestamp) -> Self {
-        let (commits, has_commits, ownership_change) = Default::default();
+    pub(super) fn new(owned: ShardEpochs, now: Timestamp) -> Self {
+        let (commits, has_commits, once_claimed) = Default::default();
         let status = watch::Sender::new(StreamStatus { current_at: now, ..Default::default() });
-        Self { commits, has_commits, ownership_change, status }
+        Self { commits, has_commits, owned: watch::Sender::new(owned), once_claimed, status }
     }
 
     pub(super) fn queue_commits(&self, commits: Vec<PushedCommit>) {
         let mut waiting = self.commits.lock();
         let room = MAX_WAITING_COMMITS.saturating_sub(waiting.len());
-        waiting.extend(commits.into_iter().take(room));
+        let now = Instant::now();
+        waiting.extend(commits.into_iter().take(room).map(|commit| (now, commit)));
         self.has_commits.notify_one();
     }
 
@@ -48,7 +57,9 @@ impl StreamLink {
     }
 
     pub(super) fn take_commits(&self) -> Vec<PushedCommit> {
-        std::mem::take(&mut *self.commits.lock())
+        let waiting = std::mem::take(&mut *self.commits.lock()).into_iter();
+        let fresh = waiting.filter(|(arrived_at, _)| arrived_at.elapsed() <= MAX_AGE_OF_PUSH);
+        fresh.map(|(_, commit)| commit).collect()
     }
 
     pub(super) async fn wait_for_status(&self, is_reached: impl FnMut(&StreamStatus) -> bool) {

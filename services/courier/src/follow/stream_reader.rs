@@ -13,23 +13,26 @@ use super::call::SubscriberCaller;
 use super::call_tasks::CallTasks;
 use super::open_cursors::OpenCursors;
 use super::pauses::FailureStreak;
-use super::scans::{LATE_COMMIT_MARGIN, rewind_site};
+use super::scans::{LATE_COMMIT_MARGIN, rewind_shards};
 use super::site_catalog::SiteCatalog;
 use super::stream_link::StreamLink;
+use super::subscriber::WorkPlace;
 use super::subscription::Subscription;
 use crate::CourierContext;
-use crate::cursors::positions::{ShardClaim, StreamPosition};
+use crate::cursors::positions::{ShardClaim, ShardEpochs, StreamPosition};
 use crate::cursors::store::ROWS_PER_STEP;
 use frontdesk_core::cluster::commit_log::{CommitKind, LogCoverage, LogEntry, MergedEntries};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_store::desk::DeskStoreError;
-use frontdesk_rpc::{ApiError, ShardOwnership};
+use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::WorkCause;
+use futures::FutureExt as _;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(1);
@@ -51,7 +54,6 @@ pub(super) struct StreamDeps {
     pub(super) sites: Arc<SiteCatalog>,
     pub(super) link: Arc<StreamLink>,
     pub(super) caller: Arc<SubscriberCaller>,
-    pub(super) owned_shards: ShardOwnership,
 }
 
 enum RoundError {
@@ -96,6 +98,9 @@ struct StreamReader {
     deps: StreamDeps,
     cursors: OpenCursors,
     calls: CallTasks,
+    owned: watch::Receiver<ShardEpochs>,
+    /// The shards of `claimed`, with their epochs.
+    epochs: ShardEpochs,
     claimed: Option<ClaimedShards>,
     /// See `LogPage::database_run`.
     database_run: Option<u64>,
@@ -136,6 +141,8 @@ impl StreamReader {
         Self {
             cursors: OpenCursors::new(deps.context.settings.check_interval().into()),
             calls: CallTasks::new(deps.caller.clone()),
+            owned: deps.link.owned.subscribe(),
+            epochs: ShardEpochs::new(),
             deps,
             claimed: None,
             database_run: None,
@@ -155,7 +162,7 @@ impl StreamReader {
             let round_at = if is_urgent { earliest } else { latest.max(earliest) };
             tokio::select! {
                 biased;
-                () = link.ownership_change.notified() => return WorkCause::Periodic,
+                _ = self.owned.changed() => return WorkCause::Periodic,
                 () = sleep_until(round_at) => return WorkCause::periodic_if(!is_urgent),
                 () = link.wait_for_commits() => needs_log |= self.add_pushed_commits(),
                 Some(ended) = self.calls.wait_for_ended_call() => {
@@ -194,18 +201,29 @@ impl StreamReader {
             .collect()
     }
 
-    fn list_owned_shards(&self) -> BTreeSet<ShardId> {
-        ShardId::all().filter(|shard| self.deps.owned_shards.owns_shard(*shard)).collect()
+    /// The owned shards, without those that have a newer owner of which this process has not heard.
+    async fn choose_shards(&mut self) -> Result<ShardEpochs, RoundError> {
+        let mut owned = self.owned.borrow_and_update().clone();
+        let mut doubtful = self.deps.link.once_claimed.lock().clone();
+        doubtful.retain(|shard, epoch| {
+            owned.get(shard) == Some(epoch) && !self.epochs.contains_key(shard)
+        });
+
+        if !doubtful.is_empty() {
+            let superseded = self.deps.context.store.list_superseded_shards(&doubtful).await?;
+            owned.retain(|shard, _| !superseded.contains(shard));
+        }
+        Ok(owned)
     }
 
     async fn run_round(&mut self) -> Result<(), RoundError> {
-        let owned = self.list_owned_shards();
-        if self.claimed.as_ref().map_or(!owned.is_empty(), |claimed| claimed.shards != owned) {
-            self.release_other_shards(&owned).await?;
+        let epochs = self.choose_shards().await?;
+        if epochs != self.epochs {
+            self.release_other_shards(&epochs.keys().copied().collect()).await?;
             // Memory is saved, and would be of no use without its claim.
             let outdated =
                 |(RoundError::Failed(e) | RoundError::Outdated(e))| RoundError::Outdated(e);
-            self.claim_shards(owned).await.map_err(outdated)?;
+            self.claim_shards(epochs).await.map_err(outdated)?;
         }
 
         // Timers and retries go on while the log cannot be read.
@@ -245,20 +263,24 @@ impl StreamReader {
         Ok(())
     }
 
-    async fn claim_shards(&mut self, shards: BTreeSet<ShardId>) -> Result<(), RoundError> {
+    async fn claim_shards(&mut self, epochs: ShardEpochs) -> Result<(), RoundError> {
+        let StreamDeps { context, link, sites, .. } = &self.deps;
         let previous = self.claimed.take().map(|claimed| claimed.claim);
-        if shards.is_empty() {
-            self.deps.link.status.send_modify(|status| status.shards.clear());
-            return Ok(());
-        }
+        let (claim, groups) = context.store.claim_shards(&epochs, previous).await?;
+        link.once_claimed.lock().extend(epochs.clone());
+        let shards = BTreeSet::from_iter(epochs.keys().copied());
+        self.epochs = epochs;
 
         // The next owner of a released shard closes the previous claim, so it must wait until now.
-        let (claim, groups) = self.deps.context.store.claim_shards(&shards, previous).await?;
-        self.deps.link.status.send_modify(|status| status.shards.clone_from(&shards));
+        link.status.send_modify(|status| status.shards.clone_from(&shards));
+        if shards.is_empty() {
+            return Ok(());
+        }
         if previous.is_none() {
             // Any site may have due rows.
-            self.deps.sites.refresh_sites(None).await?;
+            sites.refresh_sites(None).await?;
         }
+        self.cursors.distrust_earlier_starts(context.clock.now());
 
         // The end of the first read is the earliest, so all groups have reached it.
         let mut position = None;
@@ -287,13 +309,14 @@ impl StreamReader {
         let from = read_at.min(context.clock.now()) - LATE_COMMIT_MARGIN;
         self.refresh_sites(None, from).await?;
 
-        let mut conversations = 0;
-        for site in sites.list_sites() {
-            if !shards.is_subset(&self.list_owned_shards()) {
-                return Err(ApiError::OwnedByOtherNode.into());
-            }
-            conversations += rewind_site(context, &site, shards, from).await?;
-        }
+        let mut owned = self.owned.clone();
+        let is_released =
+            |owned: &ShardEpochs| !shards.iter().all(|shard| owned.contains_key(shard));
+        let conversations = tokio::select! {
+            biased;
+            rewound = rewind_shards(context, sites, shards, from) => rewound?,
+            () = owned.wait_for(is_released).map(drop) => return Err(ApiError::OwnedByOtherNode.into()),
+        };
 
         tracing::info!(
             event = "courier.position_outside_log",
@@ -315,16 +338,16 @@ impl StreamReader {
         // The pushes that have arrived meanwhile save reads of the journal.
         self.add_pushed_commits();
         self.add_log_entries(&entries, &shards, &position).await?;
-        self.cursors.count_log_read();
+        self.cursors.finish_log_read(&entries, end.read_at);
         if let Some(claimed) = &mut self.claimed {
             claimed.position = end;
         }
 
         entries.retain(|entry| {
-            entry.kind == CommitKind::PlainMessages
+            entry.kind != CommitKind::Change
                 && shards.contains(&ShardId::of_conversation(entry.conversation))
         });
-        self.deps.sites.jobs.iter().for_each(|job| job.observe_plain_messages(&entries));
+        self.deps.sites.jobs.iter().for_each(|job| job.observe_live_chats(&entries));
         Ok(())
     }
 
@@ -414,9 +437,9 @@ impl StreamReader {
             // The position goes last, because it must not pass work whose row is missing.
             while unsaved.len() > ROWS_PER_STEP {
                 let step = unsaved.split_off(unsaved.len() - ROWS_PER_STEP);
-                store.save_progress(&mut claimed.claim, None, step).await?;
+                store.save_progress(claimed.claim, None, step).await?;
             }
-            store.save_progress(&mut claimed.claim, Some(position), unsaved).await?;
+            store.save_progress(claimed.claim, Some(position), unsaved).await?;
             claimed.saved_position = Some(position.clone());
         }
 
@@ -431,18 +454,23 @@ impl StreamReader {
         let is_complete = Instant::now() >= self.next_complete_search;
         let searched_until = if is_complete { Timestamp::ZERO } else { self.searched_due_until };
 
+        if is_complete {
+            // It may be too slow behind a huge backlog, and must not stop all timers then.
+            self.next_complete_search = Instant::now() + COMPLETE_DUE_SEARCH_INTERVAL;
+            self.searched_due_until = self.searched_due_until.max(now - LATE_COMMIT_MARGIN);
+        }
+
         let from = searched_until.min(now) - DUE_SEARCH_OVERLAP;
         for (site, name) in context.store.list_due_subscribers(from, now).await? {
-            let site = sites.find_site(&site);
-            if let Some(subscription) = site.as_ref().and_then(|site| site.find_subscription(&name))
+            let owns_site = claimed.shards.contains(&ShardId::of_site(&site));
+            if let Some(site) = sites.find_site(&site)
+                && let Some(subscription) = site.find_subscription(&name)
+                && (owns_site || subscription.profile.runs_in == WorkPlace::ConversationOwner)
             {
                 self.cursors.note_due_rows(subscription);
             }
         }
         self.searched_due_until = now;
-        if is_complete {
-            self.next_complete_search = Instant::now() + COMPLETE_DUE_SEARCH_INTERVAL;
-        }
 
         for (subscription, limit) in self.cursors.list_backlogs_with_room() {
             let Subscription { site, profile, .. } = &*subscription;

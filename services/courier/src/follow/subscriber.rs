@@ -27,9 +27,9 @@ pub(crate) trait CourierJob: Send + Sync + 'static {
         Ok(())
     }
 
-    /// Called once a second with the live chats of this courier's shards that have got only plain
-    /// messages. At full load there are thousands, so it must be cheap.
-    fn observe_plain_messages(&self, _entries: &[LogEntry]) {}
+    /// Called once a second with the live chats of this courier's shards that have got events,
+    /// also plain messages. At full load there are thousands, so it must be cheap.
+    fn observe_live_chats(&self, _entries: &[LogEntry]) {}
 
     /// Runs while this courier owns the site. The future may be dropped at any time.
     async fn run_for_site(&self, _site: &SiteId) {}
@@ -78,7 +78,10 @@ pub(crate) enum Pace {
     ForLists,
     /// Like `ForLists` in a conversation that may concern email, and like `OnChange` in the others.
     ForEmail,
-    /// At once unless the conversation is live. A live chat gathers its events for a while.
+    /// At once unless the conversation is live. A live chat gathers its events for some seconds, and
+    /// under a flood of messages as long as for the lists.
+    ForSearch,
+    /// Like `ForSearch`, but among many live chats each waits for minutes, or until its resolve.
     WhenQuiet,
 }
 

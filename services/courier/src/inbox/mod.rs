@@ -40,7 +40,7 @@ impl CourierJob for InboxJob {
         vec![Arc::new(InboxWriter { context: self.0.clone(), group })]
     }
 
-    fn observe_plain_messages(&self, entries: &[LogEntry]) {
+    fn observe_live_chats(&self, entries: &[LogEntry]) {
         publish_chat_heads(&self.0, entries);
     }
 }

@@ -123,7 +123,7 @@ async fn count_conversation(
     let conversation = batch.summary.id;
     let mut counter = FigureCounter::new(conversation);
     let mut head = Seq::ZERO;
-    let needed = if batch.has_more { batch.head } else { batch.cursor };
+    let needed = if batch.has_more { Seq::new(u32::MAX) } else { batch.cursor };
     while head < needed {
         let page = context.sessions.follow_event_page(conversation, head).await?;
         for followed in page.events {

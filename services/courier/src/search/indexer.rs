@@ -119,7 +119,7 @@ impl Subscriber for SearchIndexer {
         SubscriberProfile {
             name: SUBSCRIBER_NAME.to_owned(),
             kind: SUBSCRIBER_NAME,
-            pace: Pace::WhenQuiet,
+            pace: Pace::ForSearch,
             runs_in: WorkPlace::ConversationOwner,
             start: SubscriberStart::Beginning,
             max_concurrency: CONVERSATIONS_AT_ONCE,

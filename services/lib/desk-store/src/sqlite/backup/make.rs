@@ -196,7 +196,7 @@ mod tests {
         replace_cursors(&late, &early).unwrap();
 
         let backup = Connection::open(&late).unwrap();
-        for select in ["SELECT seq FROM cursors", "SELECT saves FROM stream_positions"] {
+        for select in ["SELECT seq FROM cursors", "SELECT read_at FROM stream_positions"] {
             assert_eq!(backup.query_row(select, [], |row| row.get::<_, u32>(0)).unwrap(), 3);
         }
         assert!(!early.exists());

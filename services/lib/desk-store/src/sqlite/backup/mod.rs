@@ -101,7 +101,7 @@ impl BackupError {
 fn open_test_desk(folder: &frontdesk_store::sqlite::DataFolder) -> crate::desk::DeskDatabase {
     let sql = "CREATE TABLE accounts (id); CREATE TABLE attachments (id); CREATE TABLE audit (id);
         CREATE TABLE subscriptions (name); CREATE TABLE cursors (seq);
-        CREATE TABLE stream_positions (saves);";
+        CREATE TABLE stream_positions (read_at);";
     let schemas = [crate::desk::Schema::new("roles", sql)];
     crate::desk::DeskDatabase::open_sqlite(folder, &schemas).unwrap()
 }

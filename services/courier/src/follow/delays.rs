@@ -1,0 +1,114 @@
+//! Decides how long new events wait before a subscriber is called. It must never delay a subscriber
+//! for which a customer waits.
+//!
+//! Lists, search and reports each write a row for a call, so a live chat gathers its events for them.
+//! The busier a courier is, the longer they gather, which leaves the machine to the chats:
+//!
+//! | a live chat has | lists | search | reports |
+//! |---|---|---|---|
+//! | changed its summary | at once | after 8 s | after 8 s, or so that four chats a second are counted |
+//! | only plain messages | after `check_secs`, or so that 100 chats a second are written | after 8 s | the same |
+//!
+//! Above 1,000 plain messages a second, search waits as long as the lists do for them.
+
+use super::subscriber::Pace;
+use frontdesk_core::cluster::commit_log::{CommitKind, LogEntry};
+use frontdesk_core::time::{Millis, Timestamp};
+
+const SHORT_DELAY: Millis = Millis::from_secs(8);
+const LONGEST_DELAY: Millis = Millis::from_mins(10);
+const REPORT_DELAY_PER_CHAT: Millis = Millis::new(250);
+const LIST_DELAY_PER_CHAT: Millis = Millis::new(10);
+/// Three times the rate of 5,000 agents.
+const FLOOD_MESSAGES_PER_SECOND: u64 = 1_000;
+/// A shorter period would take the bursts of a large team for a flood.
+const FLOOD_PERIOD: Millis = Millis::from_secs(2);
+
+pub(super) struct EventDelays {
+    /// The setting `check_secs`.
+    plain_message_delay: Millis,
+    live_chats: u64,
+    is_flooded: bool,
+    period_began_at: Timestamp,
+    messages_of_period: u64,
+}
+
+impl EventDelays {
+    pub(super) fn new(plain_message_delay: Millis) -> Self {
+        let (live_chats, is_flooded, period_began_at, messages_of_period) = Default::default();
+        Self { plain_message_delay, live_chats, is_flooded, period_began_at, messages_of_period }
+    }
+
+    pub(super) fn set_live_chats(&mut self, count: usize) {
+        self.live_chats = count as u64;
+    }
+
+    pub(super) fn count_messages(&mut self, entries: &[LogEntry], now: Timestamp) {
+        let plain = entries.iter().filter(|entry| entry.kind == CommitKind::PlainMessages);
+        let counts = plain.map(|entry| entry.head.get().saturating_sub(entry.after.get()));
+        self.messages_of_period += counts.map(u64::from).sum::<u64>();
+
+        let period = now.since(self.period_began_at);
+        if period >= FLOOD_PERIOD || now < self.period_began_at {
+            let messages = std::mem::take(&mut self.messages_of_period);
+            self.is_flooded = messages * 1_000 > FLOOD_MESSAGES_PER_SECOND * period.get();
+            self.period_began_at = now;
+        }
+    }
+
+    /// `None` if the subscriber does not want these events.
+    pub(super) fn delay_of_commit(
+        &self,
+        pace: Pace,
+        kind: CommitKind,
+        may_concern_email: bool,
+    ) -> Option<Millis> {
+        let for_all_chats =
+            |each: Millis| Millis::new(self.live_chats * each.get()).min(LONGEST_DELAY);
+        let short_delay = SHORT_DELAY.min(self.plain_message_delay);
+        let list_delay = self.plain_message_delay.max(for_all_chats(LIST_DELAY_PER_CHAT));
+
+        match (pace, kind) {
+            (Pace::Prompt, _) | (_, CommitKind::Change) => Some(Millis::ZERO),
+            (Pace::ForSearch, _) => Some(if self.is_flooded { list_delay } else { short_delay }),
+            (Pace::WhenQuiet, _) => Some(short_delay.max(for_all_chats(REPORT_DELAY_PER_CHAT))),
+            (_, CommitKind::LiveChange) => Some(Millis::ZERO),
+            (Pace::OnChange, _) => None,
+            (Pace::ForEmail, _) => may_concern_email.then_some(self.plain_message_delay),
+            (Pace::ForLists, _) => Some(list_delay),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_core::ids::Seq;
+    use frontdesk_fakes::{at_second, conversation_id, demo_site};
+
+    /// The seconds for which lists, search and reports let a plain message wait at this load.
+    fn delays_at(live_chats: usize, messages_per_second: u32) -> [u64; 3] {
+        let mut delays = EventDelays::new(Millis::from_secs(60));
+        delays.set_live_chats(live_chats);
+        let entry = LogEntry {
+            site: demo_site(),
+            conversation: conversation_id(1),
+            after: Seq::ZERO,
+            head: Seq::new(messages_per_second),
+            kind: CommitKind::PlainMessages,
+        };
+        (100..110)
+            .for_each(|at| delays.count_messages(std::slice::from_ref(&entry), at_second(at)));
+
+        [Pace::ForLists, Pace::ForSearch, Pace::WhenQuiet].map(|pace| {
+            delays.delay_of_commit(pace, CommitKind::PlainMessages, false).unwrap().get() / 1_000
+        })
+    }
+
+    #[test]
+    fn search_yields_only_beyond_the_load_of_a_large_team() {
+        assert_eq!(delays_at(10, 1), [60, 8, 8]);
+        assert_eq!(delays_at(12_000, 333), [120, 8, 600]);
+        assert_eq!(delays_at(1_000, 20_000), [60, 60, 250]);
+    }
+}
