@@ -27,6 +27,8 @@ pub(crate) mod store;
 #[cfg(test)]
 mod store_tests;
 mod subscriber;
+#[cfg(test)]
+mod subscriber_tests;
 mod survey;
 mod texts;
 
