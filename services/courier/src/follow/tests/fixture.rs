@@ -1,126 +1,89 @@
-//! A follower on SQLite with subscribers that record their calls. Time moves only when a test waits.
+//! Followers on SQLite with fake conversations. Time moves only when a test waits.
+//!
+//! A command returns the commit that `sessions` would push. A test that does not push it has lost
+//! the push. A follower is handed to a test just after a round, so its next one is a second away.
 
+use super::recorder::Recorder;
 use crate::CourierContext;
+use crate::cursors::records::SubscriberCursor;
 use crate::email::incoming::link_tests::build_context;
-use crate::follow::{
-    BatchOutcome, CourierJob, EventBatch, Follower, NextCall, Pace, Subscriber, SubscriberProfile,
-    SubscriberStart,
-};
+use crate::follow::{CourierJob, Follower, Subscriber};
+use crate::store::CourierStore;
 use async_trait::async_trait;
-use frontdesk_core::conversation::Command;
-use frontdesk_core::ids::ConversationId;
+use frontdesk_core::cluster::commit_log::{CommitKind, LogEntry};
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::conversation::{Command, Event, StartRequest};
+use frontdesk_core::ids::{ConversationId, Epoch, Seq, SiteId};
 use frontdesk_core::principal::{Origin, UserRole};
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_fakes::{FakeRoles, TestSite};
-use frontdesk_fakes::*;
-use frontdesk_rpc::ShardOwnership;
-use frontdesk_rpc::api::courier::{Courier as _, HeadNotice};
+use frontdesk_fakes::{
+    Fault, TestClock, at_second, conversation_id, demo_site, new_message, start_request,
+    test_principal,
+};
+use frontdesk_proto::convert::encode_event;
+use frontdesk_rpc::api::courier::{Courier as _, PushedCommit, PushedEvent};
+use frontdesk_rpc::{ApiError, ShardHost as _, ShardOwnership};
 use frontdesk_runtime::changes::ChangeTopic;
 use parking_lot::Mutex;
-use std::collections::{BTreeMap, BTreeSet};
+use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
-use tokio::sync::watch;
-use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
-pub(super) const MAX_CONCURRENCY: usize = 8;
-/// Far more than any test waits, so that only a notice or a start explains a call.
-pub(super) const RARE_CHECK_SECS: u64 = 3_600;
+/// The delay of plain messages for lists and email, and the shortest one for `Pace::WhenQuiet`.
+pub(super) const DELAY_SECS: u64 = 3;
+/// The first message of each chat.
+pub(super) const FIRST_TEXT: &str = "Hello";
 const TIME_STEP: Duration = Duration::from_millis(50);
 const MAX_TIME_STEPS: u32 = 6_000;
+/// More than a follower sends in a row, even at its start.
+const QUERIES_UNTIL_SETTLED: u32 = 32;
 
-type BatchAnswer = Box<dyn Fn(&EventBatch) -> BatchOutcome + Send>;
-
-pub(super) struct Recorder {
-    profile: SubscriberProfile,
-    answer: Mutex<BatchAnswer>,
-    /// The seqs before each new cursor.
-    handled: Mutex<BTreeMap<ConversationId, Vec<u32>>>,
-    pub(super) batches: Mutex<Vec<EventBatch>>,
-    running: Mutex<BTreeSet<ConversationId>>,
-    pub(super) most_running: AtomicUsize,
-    /// Calls do not end while this is true.
-    pub(super) is_held: watch::Sender<bool>,
+pub(super) struct TestJob {
+    store: CourierStore,
+    subscribers: Mutex<Vec<Arc<Recorder>>>,
+    pub(super) running_singletons: AtomicUsize,
+    pub(super) plain_entries: Mutex<Vec<LogEntry>>,
+    /// The rows that removed subscribers had when they were finished.
+    pub(super) left_rows: Mutex<Vec<SubscriberCursor>>,
 }
 
-impl Recorder {
-    pub(super) fn new(name: &str, pace: Pace, start: SubscriberStart) -> Arc<Self> {
-        let name = name.to_owned();
-        let max_concurrency = MAX_CONCURRENCY;
+impl TestJob {
+    fn new(store: &CourierStore, subscribers: &[&Arc<Recorder>]) -> Arc<Self> {
         Arc::new(Self {
-            profile: SubscriberProfile { name, kind: "webhook", pace, start, max_concurrency },
-            answer: Mutex::new(Box::new(BatchOutcome::done)),
-            handled: Mutex::default(),
-            batches: Mutex::default(),
-            running: Mutex::default(),
-            most_running: AtomicUsize::new(0),
-            is_held: watch::Sender::new(false),
+            store: store.clone(),
+            subscribers: Mutex::new(subscribers.iter().copied().cloned().collect()),
+            running_singletons: AtomicUsize::new(0),
+            plain_entries: Mutex::default(),
+            left_rows: Mutex::default(),
         })
     }
 
-    pub(super) fn answer_with(
-        &self,
-        answer: impl Fn(&EventBatch) -> BatchOutcome + Send + 'static,
-    ) {
-        *self.answer.lock() = Box::new(answer);
+    /// Leaves out stuck cursors.
+    async fn list_rows(&self, site: &SiteId, name: &str) -> Vec<SubscriberCursor> {
+        let end_of_time = Timestamp::from_millis(u64::MAX);
+        self.store.list_due_cursors(site, name, None, end_of_time, u32::MAX).await.unwrap()
     }
-
-    /// Fails in one conversation, without moving its cursor.
-    pub(super) fn fail_in(&self, id: ConversationId, next: fn(&EventBatch) -> NextCall) {
-        self.answer_with(move |batch| match batch.summary.id == id {
-            true => BatchOutcome { cursor: batch.cursor, next: next(batch) },
-            false => BatchOutcome::done(batch),
-        });
-    }
-
-    pub(super) fn handled_seqs(&self, id: ConversationId) -> Vec<u32> {
-        self.handled.lock().get(&id).cloned().unwrap_or_default()
-    }
-
-    pub(super) fn is_running(&self) -> bool {
-        !self.running.lock().is_empty()
-    }
-
-    pub(super) fn has_reached(&self, notice: HeadNotice) -> bool {
-        self.handled_seqs(notice.conversation).last() == Some(&notice.head.get())
-    }
-}
-
-#[async_trait]
-impl Subscriber for Recorder {
-    fn profile(&self) -> SubscriberProfile {
-        self.profile.clone()
-    }
-
-    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
-        let id = batch.summary.id;
-        assert!(self.running.lock().insert(id), "two calls for one conversation");
-        self.most_running.fetch_max(self.running.lock().len(), Ordering::Relaxed);
-        tokio::time::sleep(TIME_STEP).await;
-        self.is_held.subscribe().wait_for(|is_held| !is_held).await.unwrap();
-        self.running.lock().remove(&id);
-        let outcome = self.answer.lock()(batch);
-        let handled = batch.cursor.get() + 1..=outcome.cursor.get();
-        self.handled.lock().entry(id).or_default().extend(handled);
-        self.batches.lock().push(batch.clone());
-        outcome
-    }
-}
-
-#[derive(Default)]
-pub(super) struct TestJob {
-    subscribers: Mutex<Vec<Arc<Recorder>>>,
-    pub(super) running_singletons: AtomicUsize,
 }
 
 #[async_trait]
 impl CourierJob for TestJob {
     fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
-        self.subscribers.lock().iter().map(|r| r.clone() as Arc<dyn Subscriber>).collect()
+        self.subscribers.lock().iter().map(|one| one.clone() as Arc<dyn Subscriber>).collect()
+    }
+
+    async fn finish_subscriber(&self, site: &SiteId, name: &str) -> Result<(), ApiError> {
+        let rows = self.list_rows(site, name).await;
+        self.left_rows.lock().extend(rows);
+        Ok(())
+    }
+
+    fn observe_plain_messages(&self, entries: &[LogEntry]) {
+        self.plain_entries.lock().extend_from_slice(entries);
     }
 
     async fn run_singleton(&self, stop: CancellationToken) {
@@ -133,7 +96,9 @@ impl CourierJob for TestJob {
 pub(super) struct Fixture {
     pub(super) roles: FakeRoles,
     pub(super) context: CourierContext,
+    pub(super) site: SiteId,
     pub(super) job: Arc<TestJob>,
+    started_chats: Cell<u128>,
     /// Dropping it ends a blocking task. While that runs, the paused clock does not skip ahead
     /// during calls to the database's thread.
     _clock_brake: std::sync::mpsc::SyncSender<()>,
@@ -141,87 +106,179 @@ pub(super) struct Fixture {
 }
 
 impl Fixture {
-    pub(super) async fn new(check_secs: u64, subscribers: &[&Arc<Recorder>]) -> Self {
+    pub(super) async fn new(subscribers: &[&Arc<Recorder>]) -> Self {
         let (clock_brake, released) = std::sync::mpsc::sync_channel::<()>(1);
         tokio::task::spawn_blocking(move || released.recv());
         let clock = TestClock::running_from(at_second(1_800_000_000));
         let (mut context, roles, folder) = build_context(clock);
         *roles.sessions.lists_lag_behind_messages.lock() = true;
-        Arc::make_mut(&mut context.settings).check_secs = check_secs;
-        let job = Arc::default();
-        let fixture = Self { roles, context, job, _clock_brake: clock_brake, _folder: folder };
-        fixture.configure_subscribers(subscribers).await;
+        *roles.sessions.page_length.lock() = 70;
+        Arc::make_mut(&mut context.settings).check_secs = DELAY_SECS;
+
+        let fixture = Self {
+            job: TestJob::new(&context.store, &[]),
+            roles,
+            context,
+            site: demo_site(),
+            started_chats: Cell::new(0),
+            _clock_brake: clock_brake,
+            _folder: folder,
+        };
+        fixture.store_subscribers(subscribers).await;
         fixture
     }
 
-    /// Stores a new version of the site, which has these subscribers.
-    pub(super) async fn configure_subscribers(&self, subscribers: &[&Arc<Recorder>]) {
+    /// Stores a new version of the site, which has these subscribers. No follower hears of it.
+    pub(super) async fn store_subscribers(&self, subscribers: &[&Arc<Recorder>]) {
         *self.job.subscribers.lock() = subscribers.iter().copied().cloned().collect();
         let store = &self.context.store;
-        let version = store.find_site(&demo_site()).await.unwrap().map_or(0, |s| s.version);
+        let version = store.find_site(&self.site).await.unwrap().map_or(0, |site| site.version);
         store.put_site_if_unchanged(TestSite::default().config, version).await.unwrap();
-        self.context.desk.change_feed().mark_changed(&demo_site(), ChangeTopic::Settings);
+    }
+
+    pub(super) async fn configure_subscribers(&self, subscribers: &[&Arc<Recorder>]) {
+        self.store_subscribers(subscribers).await;
+        self.context.desk.change_feed().mark_changed(&self.site, ChangeTopic::Settings);
+        self.settle().await;
     }
 
     pub(super) fn now(&self) -> Timestamp {
         self.context.clock.now()
     }
 
-    pub(super) fn start_chat(&self, at: Timestamp) -> HeadNotice {
-        let id = ConversationId::from_uuid(Uuid::now_v7());
-        self.apply_command(id, &Command::Start(Box::new(start_request("sales"))), at)
+    pub(super) fn start_chat(&self) -> PushedCommit {
+        self.start_chat_at(start_request("sales"), self.now())
     }
 
-    pub(super) fn send_message(&self, id: ConversationId, at: Timestamp) -> HeadNotice {
-        self.apply_command(id, &new_message("Hello"), at)
+    /// The commit includes a first message, because only later ones are plain.
+    pub(super) fn start_chat_at(&self, request: StartRequest, at: Timestamp) -> PushedCommit {
+        self.started_chats.set(self.started_chats.get() + 1);
+        let id = conversation_id(self.started_chats.get());
+        for command in [Command::Start(Box::new(request)), new_message(FIRST_TEXT)] {
+            self.roles.sessions.apply_command_at(id, &visitor_origin(), &command, at).unwrap();
+        }
+        self.build_commit(&self.roles.sessions.events(id), true)
     }
 
-    /// Returns the notice that the conversation's owner would send.
-    pub(super) fn apply_command(
+    pub(super) fn send_message(&self, id: ConversationId) -> PushedCommit {
+        self.apply_command(id, &new_message("Are you there?"))
+    }
+
+    pub(super) fn apply_command(&self, id: ConversationId, command: &Command) -> PushedCommit {
+        self.apply_command_at(id, command, self.now())
+    }
+
+    pub(super) fn apply_command_at(
         &self,
         id: ConversationId,
         command: &Command,
         at: Timestamp,
-    ) -> HeadNotice {
+    ) -> PushedCommit {
         let origin = match command {
-            Command::Erase { .. } => Origin::System,
-            _ => Origin::Client(test_principal(UserRole::Visitor, Uuid::max())),
+            Command::Erase { .. } | Command::RemoveMessage { .. } => Origin::System,
+            _ => visitor_origin(),
         };
-        self.roles.sessions.apply_command_at(id, &origin, command, at).unwrap();
-        let changes_summary = !matches!(command, Command::Send { .. });
-        let is_start = matches!(command, Command::Start(_));
-        HeadNotice {
-            changes_summary,
-            is_start,
-            ..HeadNotice::of_summary(&self.roles.sessions.summary(id))
-        }
+        let sessions = &self.roles.sessions;
+        let earlier_events = sessions.events(id).len();
+        sessions.apply_command_at(id, &origin, command, at).unwrap();
+
+        let stores_summary = !matches!(command, Command::Send { .. });
+        self.build_commit(&sessions.events(id)[earlier_events..], stores_summary)
     }
 
-    /// Returns when all subscribers have caught up.
+    /// The push of a further message, which a failover then takes out of the journal and its log.
+    pub(super) fn build_commit_that_gets_lost(&self, id: ConversationId) -> PushedCommit {
+        let last = self.roles.sessions.events(id).pop().unwrap();
+        let message = Event { seq: last.seq.next(), previous_public_seq: last.seq, ..last };
+        self.build_commit(&[message], false)
+    }
+
+    fn build_commit(&self, events: &[Event], stores_summary: bool) -> PushedCommit {
+        let conversation = events[0].conversation;
+        let summary = stores_summary.then(|| self.roles.sessions.summary(conversation));
+        let entry = LogEntry {
+            site: self.site.clone(),
+            conversation,
+            after: Seq::new(events[0].seq.get() - 1),
+            head: events[events.len() - 1].seq,
+            kind: CommitKind::of_commit(summary.as_ref()),
+        };
+        let events = events.iter().map(|event| PushedEvent {
+            previous_public_seq: event.previous_public_seq,
+            encoded_event: encode_event(event),
+        });
+        PushedCommit { entry, events: events.collect(), summary: summary.map(Arc::new) }
+    }
+
+    /// Returns when the follower has done all that needs no time.
+    pub(super) async fn push(&self, follower: &Follower, commit: PushedCommit) -> PushedCommit {
+        self.push_all(follower, std::slice::from_ref(&commit)).await;
+        commit
+    }
+
+    pub(super) async fn push_all(&self, follower: &Follower, commits: &[PushedCommit]) {
+        follower.observe_commits(commits.to_vec()).await.unwrap();
+        self.settle().await;
+    }
+
+    /// It has all shards, and the subscribers of `job`.
     pub(super) async fn start_follower(&self) -> Arc<Follower> {
-        let jobs = vec![self.job.clone() as Arc<dyn CourierJob>];
-        let owned_shards = ShardOwnership::owning_all_shards();
-        let follower = Follower::start_following(&self.context, jobs, owned_shards);
-        self.wait_for_catch_up().await;
+        self.start_follower_of_job(self.job.clone(), &all_shards()).await
+    }
+
+    /// Stands for another process, so it has subscribers of its own.
+    pub(super) async fn start_other_follower(
+        &self,
+        subscribers: &[&Arc<Recorder>],
+        shards: &[ShardId],
+    ) -> Arc<Follower> {
+        self.start_follower_of_job(TestJob::new(&self.context.store, subscribers), shards).await
+    }
+
+    async fn start_follower_of_job(&self, job: Arc<TestJob>, shards: &[ShardId]) -> Arc<Follower> {
+        let jobs = vec![job as Arc<dyn CourierJob>];
+        let follower =
+            Follower::start_following(&self.context, jobs, ShardOwnership::owning_no_shards());
+        self.acquire_shards(&follower, shards).await;
         follower
     }
 
-    pub(super) async fn wait_for_catch_up(&self) {
-        let site = demo_site();
-        let subscribers = self.job.subscribers.lock().clone();
-        for subscriber in subscribers {
-            let has_caught_up =
-                || self.context.cursors.has_caught_up(&site, &subscriber.profile.name);
-            self.wait_until(async || has_caught_up().await == Ok(true)).await;
-        }
+    pub(super) async fn acquire_shards(&self, follower: &Follower, shards: &[ShardId]) {
+        let shards = Vec::from_iter(shards.iter().map(|shard| (*shard, Epoch::new(1))));
+        follower.acquire_shards(&shards).await.unwrap();
+        self.settle().await;
+        self.finish_next_round().await;
     }
 
-    /// Waits until the subscriber has no due cursor left, so its last results are stored.
-    pub(super) async fn wait_for_stored_cursors(&self, name: &str) {
-        let store = &self.context.store;
-        let site = demo_site();
-        let due = || store.list_due_cursors(&site, name, self.now(), 1);
-        self.wait_until(async || due().await == Ok(vec![])).await;
+    /// The only running follower never calls or stores anything again, because its next round hangs
+    /// in its first step. Dropping it would not do, because its own tasks keep it alive.
+    pub(super) async fn crash_follower(&self) {
+        self.roles.calls.inject("read_commit_log", Fault::Hang);
+        self.finish_next_round().await;
+        self.roles.calls.heal();
+    }
+
+    /// The rows of the subscriber "prompt", except the stuck ones.
+    pub(super) async fn list_rows(&self) -> Vec<SubscriberCursor> {
+        self.job.list_rows(&self.site, "prompt").await
+    }
+
+    pub(super) fn count_journal_reads(&self) -> usize {
+        self.roles.calls.count("follow_event_page")
+    }
+
+    pub(super) async fn finish_next_round(&self) {
+        let count_log_reads = || self.roles.calls.count("read_commit_log");
+        let earlier_reads = count_log_reads();
+        self.wait_until(async || count_log_reads() > earlier_reads).await;
+        self.settle().await;
+    }
+
+    /// Fails if only the complete search for due rows, once a minute, could explain the call.
+    pub(super) async fn wait_for_commit(&self, recorder: &Recorder, commit: &PushedCommit) {
+        let deadline = self.now() + Millis::from_secs(20);
+        self.wait_until(async || recorder.has_reached(commit) || self.now() > deadline).await;
+        assert!(recorder.has_reached(commit), "not handled: {:?}", commit.entry);
     }
 
     pub(super) async fn wait_until(&self, is_reached: impl AsyncFn() -> bool) {
@@ -229,14 +286,15 @@ impl Fixture {
             if is_reached().await {
                 return;
             }
-            self.advance_one_step().await;
+            tokio::time::advance(TIME_STEP).await;
+            self.wait_for_database().await;
         }
         panic!("the condition was not reached");
     }
 
-    pub(super) async fn let_time_pass(&self, duration: Duration) {
-        let end = Instant::now() + duration;
-        self.wait_until(async || Instant::now() >= end).await;
+    pub(super) async fn let_seconds_pass(&self, seconds: u64) {
+        let end = self.now() + Millis::from_secs(seconds);
+        self.wait_until(async || self.now() >= end).await;
     }
 
     /// Runs a future that needs the clock to move.
@@ -247,14 +305,28 @@ impl Fixture {
         }
     }
 
-    async fn advance_one_step(&self) {
-        tokio::time::advance(TIME_STEP).await;
-        // The database's thread answers in order, so the clock cannot run away from it.
+    async fn settle(&self) {
+        for _ in 0..QUERIES_UNTIL_SETTLED {
+            tokio::task::yield_now().await;
+            self.wait_for_database().await;
+        }
+    }
+
+    /// The database's thread answers in order, so a follower has got its answer by then.
+    async fn wait_for_database(&self) {
         self.context.store.list_site_versions().await.unwrap();
     }
 }
 
-pub(super) async fn send_notice(follower: &Follower, notice: HeadNotice) -> HeadNotice {
-    follower.notice_new_heads(&demo_site(), vec![notice]).await.unwrap();
-    notice
+fn visitor_origin() -> Origin {
+    Origin::Client(test_principal(UserRole::Visitor, Uuid::max()))
+}
+
+pub(super) fn all_shards() -> Vec<ShardId> {
+    ShardId::all().collect()
+}
+
+/// The events of both commits, and those between them.
+pub(super) fn list_seqs(first: &PushedCommit, last: &PushedCommit) -> Vec<u32> {
+    (first.entry.after.get() + 1..=last.entry.head.get()).collect()
 }
