@@ -6,6 +6,7 @@ pub(crate) mod records;
 pub(crate) mod store;
 #[cfg(test)]
 mod store_tests;
+mod subscriptions;
 
 use crate::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, SiteId};

@@ -92,7 +92,11 @@ impl CourierStore {
         let mut attempts = 1;
         let generation = loop {
             match self.insert_claim(shards, previous).await {
-                Err(DeskStoreError::Taken(_)) if attempts < MAX_CLAIM_ATTEMPTS => attempts += 1,
+                Err(DeskStoreError::Taken(_) | DeskStoreError::Missing("generation"))
+                    if attempts < MAX_CLAIM_ATTEMPTS =>
+                {
+                    attempts += 1
+                }
                 result => break result?,
             }
         };
@@ -122,13 +126,16 @@ impl CourierStore {
             !row.is_closed && row.shards.keys().any(|shard| shards.contains_key(shard))
         });
 
-        // The insert goes first, because its key lets only one claim at a time close rows.
-        let mut statements = vec![sql!(
+        // The insert goes first, because its key lets only one claim at a time close rows. A slow claim
+        // may have been overtaken by two others, of which the first is already removed.
+        let insert = sql!(
             "INSERT INTO stream_positions (generation, shards, database_run)
-            VALUES ($1, $2, {DATABASE_RUN})",
+            SELECT $1::bigint, $2::text, {DATABASE_RUN}
+            WHERE NOT EXISTS (SELECT 1 FROM stream_positions WHERE generation >= $1)",
             generation,
             as_json(shards),
-        )];
+        );
+        let mut statements = vec![insert.or_missing("generation")];
         statements.extend(previous.map(|claim| {
             let close = sql!(
                 "UPDATE stream_positions SET is_closed = true WHERE {IS_CLAIMED_IN_RUN} {DATABASE_RUN}",

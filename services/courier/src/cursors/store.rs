@@ -1,4 +1,4 @@
-//! The tables of subscriptions and cursors. Calls that name an unknown subscriber change and find
+//! The table of the cursors that wait. Calls that name an unknown subscriber change and find
 //! nothing, unless stated otherwise.
 //!
 //! On SQLite, statements name their index, because the planner prefers the primary key, under which
@@ -6,15 +6,14 @@
 //! lock them in the order of their keys.
 
 use super::records::{
-    CursorCounts, CursorKey, NOTHING_OWED, ScanProgress, SiteSubscription, SkipExtent,
-    SubscriberCursor, SubscriberDelays, UnfinishedReplay,
+    CursorCounts, CursorKey, NOTHING_OWED, SkipExtent, SubscriberCursor, SubscriberDelays,
 };
 use crate::store::CourierStore;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::desk::{
-    FeatureTables, PersonalData, Row, Statement, StoreResult, as_json, as_list,
+    FeatureTables, PersonalData, Row, Statement, StoreResult, as_list,
 };
 use frontdesk_desk_store::sql;
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,7 +46,7 @@ pub(crate) const ROWS_PER_STEP: usize = 2_000;
 
 const CURSOR_COLUMNS: &str =
     "conversation, seq, head, replay_from, revision, due_at, attempts, failing_since, last_error";
-const OF_SUBSCRIBER: &str = "site = $1 AND subscriber = $2";
+pub(super) const OF_SUBSCRIBER: &str = "site = $1 AND subscriber = $2";
 const OF_CONVERSATIONS: &str = "WHERE site = $1 AND conversation = ANY($2)
     AND subscriber = ANY(ARRAY(SELECT name FROM subscriptions WHERE site = $1))";
 const DUE_CURSORS: &str = "cursors /*sqlite INDEXED BY due_cursors*/";
@@ -60,107 +59,8 @@ const OF_KEY: &str =
 /// Leaves out the cursors of a subscriber that has just been removed.
 const IS_SUBSCRIBED: &str =
     "(SELECT true FROM subscriptions AS s WHERE s.site = k.site AND s.name = k.subscriber)";
-/// A courier whose settings are outdated must not remove a subscriber that has been added again.
-const HAS_SITE_VERSION: &str = "(SELECT version FROM sites WHERE id = $1) = $3";
 
 impl CourierStore {
-    pub(crate) async fn list_subscriptions(
-        &self,
-        site: &SiteId,
-    ) -> StoreResult<Vec<SiteSubscription>> {
-        let select = sql!(
-            "SELECT name, starts_at, replays, replay_from, replay_progress
-            FROM subscriptions WHERE site = $1 ORDER BY name",
-            site,
-        );
-        self.fetch_all(select, read_subscription).await
-    }
-
-    /// Each has a name and a start. An existing subscription stays as it is.
-    pub(crate) async fn add_subscriptions(
-        &self,
-        site: &SiteId,
-        added: &[(&str, Timestamp)],
-    ) -> StoreResult<()> {
-        let insert = sql!(
-            "INSERT INTO subscriptions (site, name, starts_at)
-            SELECT $1::text, unnest($2::text[]), unnest($3::bigint[]) /*sqlite WHERE true*/
-            ON CONFLICT DO NOTHING",
-            site,
-            as_list(added.iter().map(|(name, _)| name)),
-            as_list(added.iter().map(|(_, starts_at)| starts_at)),
-        );
-        self.execute(insert).await
-    }
-
-    /// Also removes its cursors. Does nothing unless the site's settings still have this version.
-    pub(crate) async fn remove_subscription(
-        &self,
-        site: &SiteId,
-        name: &str,
-        site_version: u64,
-    ) -> StoreResult<()> {
-        let delete_cursors = sql!(
-            "DELETE FROM cursors WHERE {OF_SUBSCRIBER} AND {HAS_SITE_VERSION}
-            AND conversation = ANY(ARRAY(SELECT conversation FROM cursors WHERE {OF_SUBSCRIBER}
-                ORDER BY conversation LIMIT {ROWS_PER_STEP} /*postgres FOR UPDATE*/))",
-            site,
-            name,
-            site_version,
-        );
-        self.change_in_steps(delete_cursors).await?;
-
-        let delete = sql!(
-            "DELETE FROM subscriptions WHERE site = $1 AND name = $2 AND {HAS_SITE_VERSION}",
-            site,
-            name,
-            site_version,
-        );
-        self.execute(delete).await
-    }
-
-    /// Starts a replay for one subscriber, or for all. An unfinished earlier one stays included.
-    ///
-    /// # Errors
-    /// `Missing` if there is no such subscription.
-    pub(crate) async fn start_replay(
-        &self,
-        site: &SiteId,
-        name: Option<&str>,
-        from: Timestamp,
-    ) -> StoreResult<()> {
-        let update = sql!(
-            "UPDATE subscriptions SET replays = replays + 1, replay_progress = $4,
-                replay_from = least(coalesce(replay_from, $3::bigint), $3::bigint)
-            WHERE site = $1 AND ($2::text IS NULL OR name = $2)",
-            site,
-            name,
-            from,
-            as_json(&ScanProgress::default()),
-        );
-        self.execute(update.or_missing("subscriber")).await
-    }
-
-    /// `None` ends the replay. Does nothing if a later replay has begun.
-    pub(crate) async fn save_replay_progress(
-        &self,
-        site: &SiteId,
-        name: &str,
-        number: u32,
-        progress: Option<ScanProgress>,
-    ) -> StoreResult<()> {
-        let update = sql!(
-            "UPDATE subscriptions SET replay_progress = $4,
-                replay_from = CASE WHEN $4::text IS NOT NULL THEN replay_from END
-            WHERE site = $1 AND name = $2 AND replays = $3",
-            site,
-            name,
-            number,
-            progress.as_ref().map(as_json),
-        );
-        self.execute(update).await
-    }
-
     /// Makes these cursors due, each with the time to which it must go back. Forgets their failures.
     pub(crate) async fn rewind_cursors(
         &self,
@@ -388,7 +288,7 @@ impl CourierStore {
     }
 
     /// Repeats a statement until it changes fewer than `ROWS_PER_STEP` rows. Returns their sum.
-    async fn change_in_steps(&self, step: Statement) -> StoreResult<u64> {
+    pub(super) async fn change_in_steps(&self, step: Statement) -> StoreResult<u64> {
         let mut total = 0;
         loop {
             let changed = self.count_changed_rows(step.clone()).await?;
@@ -457,18 +357,6 @@ fn build_upsert(waiting: &[(CursorKey<'_>, &SubscriberCursor)]) -> Statement {
         as_list(cursors().map(|cursor| &cursor.last_error)),
         NOTHING_OWED,
     )
-}
-
-fn read_subscription(row: &mut Row) -> StoreResult<SiteSubscription> {
-    let name = row.read()?;
-    let starts_at = row.read()?;
-    let number = row.read()?;
-    let from: Option<Timestamp> = row.read()?;
-    // A progress that cannot be read begins the replay again, which is harmless.
-    let progress = row.read::<Option<String>>()?.and_then(|json| serde_json::from_str(&json).ok());
-    let progress = progress.unwrap_or_default();
-    let replay = from.map(|from| UnfinishedReplay { number, from, progress });
-    Ok(SiteSubscription { name, starts_at, replay })
 }
 
 fn read_cursor(row: &mut Row) -> StoreResult<SubscriberCursor> {

@@ -69,7 +69,7 @@ impl SubscriberCaller {
         });
 
         count_batch(subscription.profile.kind, outcome_label(&outcome.next));
-        let mut result = advance_cursor(cursor, &batch, outcome, now);
+        let mut result = advance_cursor(cursor, &batch, outcome);
         if is_read && !batch.has_more {
             result.read_summary = Some((batch.summary.clone(), batch.last_seq()));
         }
@@ -210,12 +210,7 @@ pub(super) fn postpone_cursor(
     CallResult { cursor, keeps_due_time: true, read_summary: None }
 }
 
-fn advance_cursor(
-    old: SubscriberCursor,
-    batch: &EventBatch,
-    outcome: BatchOutcome,
-    now: Timestamp,
-) -> CallResult {
+fn advance_cursor(old: SubscriberCursor, batch: &EventBatch, outcome: BatchOutcome) -> CallResult {
     let seq = outcome.cursor.clamp(batch.cursor, batch.cursor_after_plain_messages());
     let (timer, error) = match outcome.next {
         NextCall::OnNewEvents => (None, None),
@@ -233,10 +228,9 @@ fn advance_cursor(
         cursor.last_error = serde_json::to_string(&Problem { text, ..error }).ok();
     }
 
-    // The next page keeps the conversation's place in the queue, so a replay waits for it. A timer is
-    // never in the past, because the table is only searched for those that have just become due.
+    // The next page keeps the conversation's place in the queue, so a replay waits for it.
     if has_failed || !batch.has_more || seq < batch.last_seq() {
-        cursor.due_at = timer.map(|at| at.max(now));
+        cursor.due_at = timer;
     }
     cursor.seq = seq;
     cursor.head = cursor.head.max(batch.last_seq());

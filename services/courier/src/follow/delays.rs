@@ -27,7 +27,6 @@ const FLOOD_PERIOD: Millis = Millis::from_secs(2);
 pub(super) struct EventDelays {
     /// The setting `check_secs`.
     plain_message_delay: Millis,
-    live_chats: u64,
     is_flooded: bool,
     period_began_at: Timestamp,
     messages_of_period: u64,
@@ -35,12 +34,8 @@ pub(super) struct EventDelays {
 
 impl EventDelays {
     pub(super) fn new(plain_message_delay: Millis) -> Self {
-        let (live_chats, is_flooded, period_began_at, messages_of_period) = Default::default();
-        Self { plain_message_delay, live_chats, is_flooded, period_began_at, messages_of_period }
-    }
-
-    pub(super) fn set_live_chats(&mut self, count: usize) {
-        self.live_chats = count as u64;
+        let (is_flooded, period_began_at, messages_of_period) = Default::default();
+        Self { plain_message_delay, is_flooded, period_began_at, messages_of_period }
     }
 
     pub(super) fn count_messages(&mut self, entries: &[LogEntry], now: Timestamp) {
@@ -61,10 +56,10 @@ impl EventDelays {
         &self,
         pace: Pace,
         kind: CommitKind,
+        live_chats: u64,
         may_concern_email: bool,
     ) -> Option<Millis> {
-        let for_all_chats =
-            |each: Millis| Millis::new(self.live_chats * each.get()).min(LONGEST_DELAY);
+        let for_all_chats = |each: Millis| Millis::new(live_chats * each.get()).min(LONGEST_DELAY);
         let short_delay = SHORT_DELAY.min(self.plain_message_delay);
         let list_delay = self.plain_message_delay.max(for_all_chats(LIST_DELAY_PER_CHAT));
 
@@ -87,9 +82,8 @@ mod tests {
     use frontdesk_fakes::{at_second, conversation_id, demo_site};
 
     /// The seconds for which lists, search and reports let a plain message wait at this load.
-    fn delays_at(live_chats: usize, messages_per_second: u32) -> [u64; 3] {
+    fn delays_at(live_chats: u64, messages_per_second: u32) -> [u64; 3] {
         let mut delays = EventDelays::new(Millis::from_secs(60));
-        delays.set_live_chats(live_chats);
         let entry = LogEntry {
             site: demo_site(),
             conversation: conversation_id(1),
@@ -101,7 +95,11 @@ mod tests {
             .for_each(|at| delays.count_messages(std::slice::from_ref(&entry), at_second(at)));
 
         [Pace::ForLists, Pace::ForSearch, Pace::WhenQuiet].map(|pace| {
-            delays.delay_of_commit(pace, CommitKind::PlainMessages, false).unwrap().get() / 1_000
+            delays
+                .delay_of_commit(pace, CommitKind::PlainMessages, live_chats, false)
+                .unwrap()
+                .get()
+                / 1_000
         })
     }
 

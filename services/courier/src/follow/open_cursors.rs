@@ -308,7 +308,12 @@ impl OpenCursors {
         let open = self.conversations.get(&entry.conversation);
         let summary = open.and_then(|open| open.pushed.latest_summary());
         let may_concern_email = summary.is_none_or(ConversationSummary::may_concern_email);
-        self.delays.delay_of_commit(subscription.profile.pace, entry.kind, may_concern_email)
+        self.delays.delay_of_commit(
+            subscription.profile.pace,
+            entry.kind,
+            self.live_chats as u64,
+            may_concern_email,
+        )
     }
 
     /// The events are looked up only now, because a later push may have erased them.
@@ -357,6 +362,9 @@ impl OpenCursors {
         // Otherwise it waits for the table, so that a subscriber that is busy is not called in a loop.
         if (has_moved && !keeps_due_time) || news_due_at.is_some() {
             self.calls.start_if_due(open, now);
+        } else {
+            // The table is only searched for the rows that have just become due.
+            open.cursor.due_at = open.cursor.due_at.map(|due_at| due_at.max(now));
         }
     }
 
@@ -391,7 +399,6 @@ impl OpenCursors {
     /// Call it after the entries of a read that has reached the end of the log.
     pub(super) fn finish_log_read(&mut self, entries: &[LogEntry], now: Timestamp) {
         self.delays.count_messages(entries, now);
-        self.delays.set_live_chats(self.live_chats);
         self.log_reads += 1;
 
         let is_full = self.conversations.len() > MAX_CONVERSATIONS;

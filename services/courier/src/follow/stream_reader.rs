@@ -338,15 +338,15 @@ impl StreamReader {
         // The pushes that have arrived meanwhile save reads of the journal.
         self.add_pushed_commits();
         self.add_log_entries(&entries, &shards, &position).await?;
-        self.cursors.finish_log_read(&entries, end.read_at);
-        if let Some(claimed) = &mut self.claimed {
-            claimed.position = end;
-        }
 
         entries.retain(|entry| {
             entry.kind != CommitKind::Change
                 && shards.contains(&ShardId::of_conversation(entry.conversation))
         });
+        self.cursors.finish_log_read(&entries, end.read_at);
+        if let Some(claimed) = &mut self.claimed {
+            claimed.position = end;
+        }
         self.deps.sites.jobs.iter().for_each(|job| job.observe_live_chats(&entries));
         Ok(())
     }

@@ -9,7 +9,6 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::conformance::desk::add_sites;
 use frontdesk_fakes::conversation_id;
 use frontdesk_store::conformance::sample_data::site_id;
-use std::cell::Cell;
 
 pub(super) const NAME: &str = "webhook:crm";
 
@@ -22,7 +21,7 @@ pub(super) fn time(millis: u64) -> Timestamp {
 pub(super) struct CursorTable {
     pub(super) store: CourierStore,
     pub(super) site: SiteId,
-    claim: Cell<ShardClaim>,
+    claim: ShardClaim,
 }
 
 impl CursorTable {
@@ -32,8 +31,9 @@ impl CursorTable {
         store.add_subscriptions(&site, &[(NAME, time(5)), ("search", time(0))]).await.unwrap();
         store.add_subscriptions(&site_id("two"), &[(NAME, time(5))]).await.unwrap();
 
-        let (claim, _) = store.claim_shards(&ShardId::all().collect(), None).await.unwrap();
-        Self { store: store.clone(), site, claim: Cell::new(claim) }
+        let shards = ShardId::all().map(|shard| (shard, Default::default())).collect();
+        let (claim, _) = store.claim_shards(&shards, None).await.unwrap();
+        Self { store: store.clone(), site, claim }
     }
 
     pub(super) fn key(&self, conversation: ConversationId) -> CursorKey<'_> {
@@ -53,9 +53,7 @@ impl CursorTable {
     ) {
         let key_of = |id| CursorKey { site, subscriber, ..self.key(id) };
         let changes = Vec::from_iter(cursors.iter().map(|one| (key_of(one.conversation), one)));
-        let mut claim = self.claim.get();
-        self.store.save_progress(&mut claim, None, changes).await.unwrap();
-        self.claim.set(claim);
+        self.store.save_progress(self.claim, None, changes).await.unwrap();
     }
 
     pub(super) async fn rewind(&self, number: u128, from: u64, now: u64) {

@@ -1,10 +1,11 @@
 //! Tests how the positions in the commit log pass from one courier to the next.
 
 use super::fixture::{CursorTable, due_cursor, finished_cursor, time};
-use crate::cursors::positions::{ShardClaim, ShardGroup, StreamPosition};
+use crate::cursors::positions::{ShardClaim, ShardEpochs, ShardGroup, StreamPosition};
 use crate::store::{CourierStore, CourierTestStore};
 use frontdesk_core::cluster::commit_log::{LogMark, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::ids::Epoch;
 use frontdesk_desk_store::desk::{DeskStoreError, Row, StoreResult};
 use frontdesk_desk_store::sql;
 use futures::FutureExt as _;
@@ -17,7 +18,8 @@ frontdesk_desk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
     next_claim_closes_the_previous_one_and_fails_if_that_is_lost,
     rows_from_which_no_shard_continues_are_removed,
     concurrent_claims_leave_one_owner_for_each_shard,
-    lost_save_ends_a_claim_but_a_lost_answer_does_not,
+    restart_of_the_database_ends_a_claim,
+    only_an_open_claim_with_a_higher_epoch_supersedes_a_shard,
 );
 
 const LOST_CLAIM: DeskStoreError = DeskStoreError::Missing("claim");
@@ -26,37 +28,41 @@ fn shards(numbers: &[u16]) -> BTreeSet<ShardId> {
     numbers.iter().map(|number| ShardId::new(*number).unwrap()).collect()
 }
 
+fn epochs(numbers: &[u16]) -> ShardEpochs {
+    shards(numbers).into_iter().map(|shard| (shard, Epoch::new(5))).collect()
+}
+
 fn position(number: u64) -> StreamPosition {
     let log = LogPosition([(0, LogMark { number, token: u64::MAX })].into());
     StreamPosition { log, read_at: time(number * 10) }
 }
 
 async fn claim(store: &CourierStore, numbers: &[u16]) -> ShardClaim {
-    store.claim_shards(&shards(numbers), None).await.unwrap().0
+    store.claim_shards(&epochs(numbers), None).await.unwrap().0
 }
 
 async fn take_over(store: &CourierStore, numbers: &[u16]) -> Vec<ShardGroup> {
-    store.claim_shards(&shards(numbers), None).await.unwrap().1
+    store.claim_shards(&epochs(numbers), None).await.unwrap().1
 }
 
-async fn save(store: &CourierStore, claim: &mut ShardClaim, number: u64) -> StoreResult<()> {
+async fn save(store: &CourierStore, claim: ShardClaim, number: u64) -> StoreResult<()> {
     store.save_progress(claim, Some(&position(number)), Vec::new()).await
 }
 
 async fn count_open_claims(store: &CourierStore, claims: Vec<ShardClaim>) -> usize {
     let mut count = 0;
-    for mut claim in claims {
-        count += usize::from(save(store, &mut claim, 1).await.is_ok());
+    for claim in claims {
+        count += usize::from(save(store, claim, 1).await.is_ok());
     }
     count
 }
 
 async fn each_shard_continues_from_its_newest_position(desk: &mut CourierTestStore) {
-    let mut first = claim(desk, &[0, 1, 2]).await;
-    save(desk, &mut first, 7).await.unwrap();
-    let mut second = claim(desk, &[2]).await;
-    save(desk, &mut second, 9).await.unwrap();
-    desk.save_progress(&mut second, None, Vec::new()).await.unwrap();
+    let first = claim(desk, &[0, 1, 2]).await;
+    save(desk, first, 7).await.unwrap();
+    let second = claim(desk, &[2]).await;
+    save(desk, second, 9).await.unwrap();
+    desk.save_progress(second, None, Vec::new()).await.unwrap();
     desk.crash_and_reopen().await;
 
     let expected = [
@@ -72,35 +78,35 @@ async fn each_shard_continues_from_its_newest_position(desk: &mut CourierTestSto
 async fn closed_claim_stores_neither_cursors_nor_a_position(desk: &mut CourierTestStore) {
     let table = CursorTable::create(desk).await;
     table.save(&[due_cursor(1, 10)]).await;
-    let mut former = claim(desk, &[0, 1]).await;
-    let mut neighbour = claim(desk, &[2]).await;
-    save(desk, &mut former, 7).await.unwrap();
+    let former = claim(desk, &[0, 1]).await;
+    let neighbour = claim(desk, &[2]).await;
+    save(desk, former, 7).await.unwrap();
     claim(desk, &[1]).await;
 
     let cursors = [finished_cursor(1), due_cursor(2, 10)];
     let changes = Vec::from_iter(cursors.iter().map(|one| (table.key(one.conversation), one)));
-    let saved = desk.save_progress(&mut former, Some(&position(8)), changes).await;
+    let saved = desk.save_progress(former, Some(&position(8)), changes).await;
 
     assert_eq!(saved, Err(LOST_CLAIM));
     assert_eq!(table.list_rows().await, [due_cursor(1, 10)]);
     assert_eq!(take_over(desk, &[0]).await, [(shards(&[0]), position(7))]);
-    assert_eq!(save(desk, &mut neighbour, 8).await, Ok(()));
+    assert_eq!(save(desk, neighbour, 8).await, Ok(()));
 }
 
 async fn next_claim_closes_the_previous_one_and_fails_if_that_is_lost(desk: &mut CourierTestStore) {
-    let mut first = claim(desk, &[0]).await;
-    let (second, _) = desk.claim_shards(&shards(&[1]), Some(first)).await.unwrap();
-    assert_eq!(save(desk, &mut first, 7).await, Err(LOST_CLAIM));
+    let first = claim(desk, &[0]).await;
+    let (second, _) = desk.claim_shards(&epochs(&[1]), Some(first)).await.unwrap();
+    assert_eq!(save(desk, first, 7).await, Err(LOST_CLAIM));
 
-    let mut of_new_owner = claim(desk, &[1]).await;
-    assert_eq!(desk.claim_shards(&shards(&[1, 2]), Some(second)).await, Err(LOST_CLAIM));
-    assert_eq!(save(desk, &mut of_new_owner, 7).await, Ok(()));
+    let of_new_owner = claim(desk, &[1]).await;
+    assert_eq!(desk.claim_shards(&epochs(&[1, 2]), Some(second)).await, Err(LOST_CLAIM));
+    assert_eq!(save(desk, of_new_owner, 7).await, Ok(()));
 }
 
 async fn rows_from_which_no_shard_continues_are_removed(desk: &mut CourierTestStore) {
     for (number, owned) in (1..).zip([[0, 1], [1, 2], [1, 2], [1, 2]]) {
-        let mut owner = claim(desk, &owned).await;
-        save(desk, &mut owner, number).await.unwrap();
+        let owner = claim(desk, &owned).await;
+        save(desk, owner, number).await.unwrap();
     }
     claim(desk, &[1, 2]).await;
 
@@ -133,14 +139,22 @@ async fn slow_claim_that_two_others_overtake_leaves_one_owner() {
     assert_eq!(count_open_claims(&desk, claims).await, 1);
 }
 
-async fn lost_save_ends_a_claim_but_a_lost_answer_does_not(desk: &mut CourierTestStore) {
-    let mut owner = claim(desk, &[0]).await;
-    let mut unanswered = owner;
-    save(desk, &mut unanswered, 7).await.unwrap();
-    assert_eq!(save(desk, &mut owner, 8).await, Ok(()));
+async fn restart_of_the_database_ends_a_claim(desk: &mut CourierTestStore) {
+    let owner = claim(desk, &[0]).await;
+    assert_eq!(save(desk, owner, 8).await, Ok(()));
 
-    desk.execute_sql("UPDATE stream_positions SET saves = saves - 1").await.unwrap();
+    desk.execute_sql("UPDATE stream_positions SET database_run = database_run - 1").await.unwrap();
 
-    assert_eq!(save(desk, &mut owner, 9).await, Err(LOST_CLAIM));
-    assert_eq!(desk.claim_shards(&shards(&[0, 1]), Some(owner)).await, Err(LOST_CLAIM));
+    assert_eq!(save(desk, owner, 9).await, Err(LOST_CLAIM));
+    assert_eq!(desk.claim_shards(&epochs(&[0, 1]), Some(owner)).await, Err(LOST_CLAIM));
+}
+
+async fn only_an_open_claim_with_a_higher_epoch_supersedes_a_shard(desk: &mut CourierTestStore) {
+    let owner = claim(desk, &[0, 1, 2]).await;
+    let own = ShardEpochs::from_iter(shards(&[0, 1, 2]).into_iter().zip([4, 5, 6].map(Epoch::new)));
+    assert_eq!(desk.list_superseded_shards(&own).await, Ok(shards(&[0])));
+
+    desk.claim_shards(&ShardEpochs::new(), Some(owner)).await.unwrap();
+
+    assert_eq!(desk.list_superseded_shards(&own).await, Ok(shards(&[])));
 }

@@ -82,7 +82,7 @@ impl CourierJob for TestJob {
         Ok(())
     }
 
-    fn observe_plain_messages(&self, entries: &[LogEntry]) {
+    fn observe_live_chats(&self, entries: &[LogEntry]) {
         self.plain_entries.lock().extend_from_slice(entries);
     }
 

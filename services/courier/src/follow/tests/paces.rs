@@ -33,7 +33,7 @@ async fn plain_messages_reach_prompt_subscribers_and_jobs_but_none_that_waits_fo
 
 #[tokio::test(start_paused = true)]
 async fn live_chat_gathers_its_events_for_search_but_its_end_comes_at_once() {
-    let search = Recorder::with_pace(Pace::WhenQuiet);
+    let search = Recorder::with_pace(Pace::ForSearch);
     let test = Fixture::new(&[&search]).await;
     let follower = test.start_follower().await;
     let start = test.push(&follower, test.start_chat()).await;
@@ -53,10 +53,10 @@ async fn live_chat_gathers_its_events_for_search_but_its_end_comes_at_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn spike_delays_only_the_search_of_live_chats() {
+async fn spike_delays_only_the_reports_of_live_chats() {
     let lists = Recorder::with_pace(Pace::ForLists);
-    let search = Recorder::with_pace(Pace::WhenQuiet);
-    let test = Fixture::new(&[&lists, &search]).await;
+    let reports = Recorder::with_pace(Pace::WhenQuiet);
+    let test = Fixture::new(&[&lists, &reports]).await;
     let follower = test.start_follower().await;
     let starts = [(); 50].map(|()| test.start_chat());
     let [first, .., short, last] = &starts;
@@ -64,11 +64,11 @@ async fn spike_delays_only_the_search_of_live_chats() {
     test.push_all(&follower, &starts).await;
     let end = test.apply_command(short.entry.conversation, &Command::RESOLVE);
     let end = test.push(&follower, end).await;
-    assert!(lists.has_reached(last) && search.has_reached(&end));
+    assert!(lists.has_reached(last) && reports.has_reached(&end));
 
     test.let_seconds_pass(DELAY_SECS + 3).await;
-    assert!(search.has_reached(first) && !search.has_reached(last));
-    test.wait_for_commit(&search, last).await;
+    assert!(reports.has_reached(first) && !reports.has_reached(last));
+    test.wait_for_commit(&reports, last).await;
 }
 
 #[tokio::test(start_paused = true)]

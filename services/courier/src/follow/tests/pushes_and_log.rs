@@ -187,7 +187,7 @@ async fn events_come_again_when_the_desk_has_lost_saves() {
     let id = start.entry.conversation;
     test.finish_next_round().await;
 
-    let lose_saves = sql!("UPDATE stream_positions SET saves = 0, log_position = NULL");
+    let lose_saves = sql!("UPDATE stream_positions SET database_run = 1, log_position = NULL");
     test.context.store.execute(lose_saves).await.unwrap();
     let message = test.push(&follower, test.send_message(id)).await;
     test.let_seconds_pass(4).await;
