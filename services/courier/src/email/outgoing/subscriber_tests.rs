@@ -20,7 +20,7 @@ async fn unread_reply_in_a_chat_is_emailed_once_when_the_address_comes_later() {
     let (mut context, roles, _folder) = build_context(clock.clone());
     Arc::make_mut(&mut context.settings).public_url = "https://chat.example".into();
     let mut site = TestSite::default().config;
-    site.email.sender_address = Some("support@shop.example".parse().unwrap());
+    Arc::make_mut(&mut site.email).sender_address = Some("support@shop.example".parse().unwrap());
     context.store.put_site_if_unchanged(site.clone(), 0).await.unwrap();
     let client = context.settings.build_outbound_client().unwrap();
     let transport = EmailTransport::DevMailbox(DevMailbox::default());
