@@ -10,8 +10,8 @@
 //! Steps that follow each other quickly share statements and calls, which the steps of real people
 //! do not. The test therefore lets the cluster come to rest after each step. A busy machine may only
 //! seem to rest. The next step then shares some work, so the counts become smaller and not larger.
-//! The one exception is search, which indexes a running chat every 8 s. The budgets have room for
-//! that, because they were measured on an overloaded machine.
+//! The exceptions are search and reports, which take a running chat every 8 s. Each such step costs
+//! about eight statements, two commits and two calls, and the budgets have room for five more.
 //!
 //! The test prints the counts by kind. To see them, run
 //! `cargo test --test processes chat_cost -- --nocapture`. Lower a budget when a change saves work.
@@ -34,10 +34,10 @@ use tokio::time::{Instant, sleep};
 use work_counts::{WorkCounts, WorkUnit};
 
 const BUDGETS: [(WorkUnit, u64); 4] = [
-    (WorkUnit::Statements, 400),
-    (WorkUnit::Commits, 75),
-    (WorkUnit::Calls, 132),
-    (WorkUnit::Publishes, 28),
+    (WorkUnit::Statements, 170),
+    (WorkUnit::Commits, 42),
+    (WorkUnit::Calls, 98),
+    (WorkUnit::Publishes, 32),
 ];
 const MESSAGES: usize = 12;
 /// Longer than the pauses in which the courier and the pushed lists gather work.
@@ -81,7 +81,7 @@ impl QuietDesk {
     async fn start() -> Self {
         let settings = [
             ("courier.webhook_allowed_networks".into(), r#"["127.0.0.1"]"#.into()),
-            // A check is periodic, but it wakes the subscribers, whose work is not marked.
+            // Otherwise the lists would take the chat's messages once for each minute that it lasts.
             ("courier.check_secs".into(), "3600".into()),
         ];
         let arguments = Vec::from_iter(CLUSTER_ARGUMENTS.split(' '));

@@ -47,7 +47,7 @@ pub(super) struct TestJob {
     store: CourierStore,
     subscribers: Mutex<Vec<Arc<Recorder>>>,
     pub(super) running_singletons: AtomicUsize,
-    pub(super) plain_entries: Mutex<Vec<LogEntry>>,
+    pub(super) live_entries: Mutex<Vec<LogEntry>>,
     /// The rows that removed subscribers had when they were finished.
     pub(super) left_rows: Mutex<Vec<SubscriberCursor>>,
 }
@@ -58,7 +58,7 @@ impl TestJob {
             store: store.clone(),
             subscribers: Mutex::new(subscribers.iter().copied().cloned().collect()),
             running_singletons: AtomicUsize::new(0),
-            plain_entries: Mutex::default(),
+            live_entries: Mutex::default(),
             left_rows: Mutex::default(),
         })
     }
@@ -83,7 +83,7 @@ impl CourierJob for TestJob {
     }
 
     fn observe_live_chats(&self, entries: &[LogEntry]) {
-        self.plain_entries.lock().extend_from_slice(entries);
+        self.live_entries.lock().extend_from_slice(entries);
     }
 
     async fn run_singleton(&self, stop: CancellationToken) {

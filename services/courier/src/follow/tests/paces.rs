@@ -16,6 +16,7 @@ async fn plain_messages_reach_prompt_subscribers_and_jobs_but_none_that_waits_fo
     let start = test.push(&follower, test.start_chat()).await;
     let id = start.entry.conversation;
     test.finish_next_round().await;
+    assert_eq!(test.job.live_entries.lock().pop().as_ref(), Some(&start.entry));
 
     let pushed = test.push(&follower, test.send_message(id)).await;
     assert!(prompt.has_reached(&pushed));
@@ -23,7 +24,7 @@ async fn plain_messages_reach_prompt_subscribers_and_jobs_but_none_that_waits_fo
     test.let_seconds_pass(DELAY_SECS + 2).await;
     assert_eq!(on_change.count_calls(), 1);
     let both = LogEntry { head: unpushed.entry.head, ..pushed.entry };
-    assert_eq!(*test.job.plain_entries.lock(), [both]);
+    assert_eq!(*test.job.live_entries.lock(), [both]);
 
     let end = test.push(&follower, test.apply_command(id, &Command::RESOLVE)).await;
     assert_eq!(prompt.handled_seqs(id), list_seqs(&start, &end));

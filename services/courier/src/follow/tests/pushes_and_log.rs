@@ -118,7 +118,8 @@ async fn position_outside_the_log_leads_to_a_scan_that_new_events_do_not_overtak
     let old = test.start_chat_at(start_request("sales"), test.now() - Millis::from_mins(10));
     let old = test.push(&follower, old).await;
     let id = old.entry.conversation;
-    test.finish_next_round().await;
+    // So old a start is left to the log. One round finds it, and the next stores that it is done.
+    test.let_seconds_pass(3).await;
 
     // Only the list of live chats has the first of these, because it leaves the summary as it is.
     test.send_message(id);
