@@ -2,8 +2,8 @@
 
 use crate::journal_lists::list_summaries;
 use async_trait::async_trait;
-use frontdesk_core::cluster::commit_log::{LogMark, LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::commit_log::{LogMark, LogPage, LogPosition};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_runtime::simulation::wait_for_simulated_work;

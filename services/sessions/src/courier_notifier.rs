@@ -8,7 +8,7 @@
 //! them. A batch therefore takes only a few. For example, at 40,000 messages a second the first 128
 //! of each batch are pushed, and each of the others costs one read of an atomic number.
 
-use frontdesk_core::cluster::commit_log::CommitKind;
+use frontdesk_core::commit_log::CommitKind;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::courier::{Courier, PushedCommit};

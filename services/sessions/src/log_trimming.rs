@@ -9,7 +9,7 @@
 //! has no notes, so it deletes nothing in its first hour.
 
 use crate::journal_calls::with_journal_timeout;
-use frontdesk_core::cluster::commit_log::LogPosition;
+use frontdesk_core::commit_log::LogPosition;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::Job;
 use frontdesk_store::journal::Journal;
@@ -75,7 +75,7 @@ impl LogTrimmer {
 mod tests {
     use super::*;
     use crate::testing::{FakeJournal, conversation_id};
-    use frontdesk_core::cluster::commit_log::LogCoverage;
+    use frontdesk_core::commit_log::LogCoverage;
     use frontdesk_runtime::Supervisor;
     use frontdesk_store::conformance::sample_data::single_record_append;
     use tokio::time::sleep;

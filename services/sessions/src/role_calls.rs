@@ -6,8 +6,8 @@ use crate::event_scan::decode_followed_page;
 use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::service::SessionsService;
 use async_trait::async_trait;
-use frontdesk_core::cluster::commit_log::{LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::commit_log::{LogPage, LogPosition};
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationOpening, ConversationSummary, TimerFilter, TimerPosition,
 };

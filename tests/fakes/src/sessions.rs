@@ -4,8 +4,8 @@ use crate::commit_log::FakeCommitLog;
 use crate::{Calls, FakeQueueing, demo_site, start_request, test_gateway_id};
 use bytes::Bytes;
 use frontdesk_bus::{Bus as _, LocalBus};
-use frontdesk_core::cluster::commit_log::{CommitKind, LogEntry};
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::commit_log::{CommitKind, LogEntry};
 use frontdesk_core::conversation::{
     Command, CommandOutcome, Conversation, ConversationSummary, Event, EventBody, VisitorConnection,
 };

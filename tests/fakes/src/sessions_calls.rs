@@ -3,8 +3,8 @@
 use crate::FakeSessions;
 use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::cluster::commit_log::{LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::commit_log::{LogPage, LogPosition};
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationOpening, ConversationSummary, Event, TimerFilter,
     TimerPosition, may_open_conversation,

@@ -12,7 +12,7 @@
 //! Above 1,000 plain messages a second, search waits as long as the lists do for them.
 
 use super::subscriber::Pace;
-use frontdesk_core::cluster::commit_log::{CommitKind, LogEntry};
+use frontdesk_core::commit_log::{CommitKind, LogEntry};
 use frontdesk_core::time::{Millis, Timestamp};
 
 const SHORT_DELAY: Millis = Millis::from_secs(8);

@@ -10,7 +10,7 @@ use crate::follow::{
     BatchOutcome, CallGroup, CourierJob, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
     SubscriberStart, WorkPlace,
 };
-use frontdesk_core::cluster::commit_log::LogEntry;
+use frontdesk_core::commit_log::LogEntry;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::time::Timestamp;

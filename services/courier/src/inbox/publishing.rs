@@ -5,7 +5,7 @@
 //! one publish for each commit and gateway, but no courier needs to know who watches.
 
 use crate::CourierContext;
-use frontdesk_core::cluster::commit_log::LogEntry;
+use frontdesk_core::commit_log::LogEntry;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::inbox::{InboxRow, ListChanges, ListedPhase};

@@ -21,6 +21,7 @@ extern crate self as frontdesk_core;
 pub mod addresses;
 pub mod agent_matching;
 pub mod cluster;
+pub mod commit_log;
 pub mod conversation;
 pub mod conversation_record;
 pub mod email_address;

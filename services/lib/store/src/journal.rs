@@ -6,9 +6,9 @@
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::cluster::commit_log::{LogMark, LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
+use frontdesk_core::commit_log::{LogMark, LogPage, LogPosition};
 use frontdesk_core::conversation::{ConversationSummary, TimerFilter, TimerPosition};
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq, SiteId, VisitorId};

@@ -1,5 +1,5 @@
 //! Packs the rows of the commit log, and makes a page of the rows that a journal has read.
-//! `frontdesk_core::cluster::commit_log` explains the log.
+//! `frontdesk_core::commit_log` explains the log.
 //!
 //! The packing is a stored format, and its numbers are little-endian. An entry has its kind
 //! (1 byte), the length (1) and the bytes of its site, the conversation (16), `after` (4) and
@@ -7,7 +7,7 @@
 
 use crate::journal::Append;
 use crate::packed_records::{take_array, take_bytes, take_u32};
-use frontdesk_core::cluster::commit_log::{
+use frontdesk_core::commit_log::{
     CommitKind, LogCoverage, LogEntry, LogMark, LogPage, LogPosition, MergedEntries,
 };
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};

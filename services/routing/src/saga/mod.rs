@@ -36,7 +36,7 @@
 //! command returns the conversation, so a saga reads it only after a command has failed, and before
 //! it releases capacity. A pushed summary is not enough for a release. It may have waited while this
 //! process was frozen, and the next owner may have given the chat to the same agent again. A saga
-//! must never release the capacity of the agent whom the conversation names.
+//! must never release the capacity of the agent that the conversation names.
 
 mod assign;
 mod offer;

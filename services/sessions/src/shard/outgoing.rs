@@ -8,7 +8,7 @@ use super::state_push::{CommittedState, StatePush};
 use super::trace_spans;
 use crate::shard_requests::ReadersToDetach;
 use bytes::Bytes;
-use frontdesk_core::cluster::commit_log::{CommitKind, LogEntry};
+use frontdesk_core::commit_log::{CommitKind, LogEntry};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, NodeId, Seq};
 use frontdesk_core::principal::Audience;

@@ -2,7 +2,7 @@
 
 use crate::testing::{AppendFault, SessionsFixture, message_command, run_ready_tasks};
 use async_trait::async_trait;
-use frontdesk_core::cluster::commit_log::{CommitKind, LogPosition};
+use frontdesk_core::commit_log::{CommitKind, LogPosition};
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::principal::Origin;
 use frontdesk_rpc::ApiError;

@@ -3,7 +3,7 @@
 use super::fixture::{DELAY_SECS, Fixture, list_seqs};
 use super::recorder::Recorder;
 use crate::follow::{BatchOutcome, Pace};
-use frontdesk_core::cluster::commit_log::LogEntry;
+use frontdesk_core::commit_log::LogEntry;
 use frontdesk_core::conversation::Command;
 use frontdesk_fakes::{new_message, start_request};
 

@@ -183,3 +183,20 @@ async fn panic_of_a_subscriber_postpones_only_its_conversation_and_is_reported()
     tokio::time::advance(Duration::from_secs(600)).await;
     test.wait_for_commit(&prompt, broken).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn health_names_a_subscriber_that_does_not_keep_up() {
+    let prompt = Recorder::prompt();
+    let test = Fixture::new(&[&prompt]).await;
+    let follower = test.start_follower().await;
+    let subject = HealthSubject::of_site(&test.site, HealthKind::Processing, "");
+    let read_health = async || test.context.store.find_health_entry(&subject).await.unwrap();
+    prompt.is_held.send_replace(true);
+
+    test.push(&follower, test.start_chat()).await;
+    test.wait_until(async || read_health().await.is_some_and(|entry| entry.failures > 0)).await;
+    assert_eq!(read_health().await.unwrap().words, "the subscriber prompt does not keep up");
+
+    prompt.is_held.send_replace(false);
+    test.wait_until(async || read_health().await.is_some_and(|entry| entry.failures == 0)).await;
+}

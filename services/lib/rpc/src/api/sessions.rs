@@ -5,9 +5,9 @@ use super::command_reply::CommandReplyFuture;
 use crate::ApiError;
 use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::cluster::commit_log::{LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
+use frontdesk_core::commit_log::{LogPage, LogPosition};
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationOpening, ConversationSummary, Event, TimerFilter,
     TimerPosition, count_chats_up_to,

@@ -106,7 +106,7 @@ fn divide_among_couriers(
 mod tests {
     use super::*;
     use crate::LocalRoles;
-    use frontdesk_core::cluster::commit_log::{CommitKind, LogEntry};
+    use frontdesk_core::commit_log::{CommitKind, LogEntry};
     use frontdesk_core::format::DataFormat;
     use frontdesk_core::ids::{ConversationId, Epoch, Seq, SiteId};
     use frontdesk_core::presence::{RoleShard, ShardPlacement};

@@ -2,7 +2,7 @@
 
 use crate::WireOwner;
 use crate::wire::{Wire, wire_enum, wire_struct};
-use frontdesk_core::cluster::commit_log::{
+use frontdesk_core::commit_log::{
     CommitKind, LogCoverage, LogEntry, LogMark, LogPage, LogPosition,
 };
 use frontdesk_proto::wire::ConvertError;

@@ -12,7 +12,7 @@ use crate::api::sessions::{
 };
 use crate::api::voter::{ClusterUpdate, MembershipChange, PresenceGroupStatus, PresenceProposal};
 use crate::wire::Wire;
-use frontdesk_core::cluster::commit_log::LogPage;
+use frontdesk_core::commit_log::LogPage;
 use frontdesk_core::conversation::{
     Command, ConversationOpening, ConversationSummary, TimerFilter,
 };

@@ -14,9 +14,9 @@ use crate::commands::{RemoteSessions, accept_link};
 use crate::deadline::{WithDeadlines, with_deadline};
 use crate::wire::{wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper};
 use bytes::Bytes;
-use frontdesk_core::cluster::commit_log::{LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
+use frontdesk_core::commit_log::{LogPage, LogPosition};
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationOpening, ConversationSummary, TimerFilter, TimerPosition,
 };

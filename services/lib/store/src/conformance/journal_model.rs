@@ -140,7 +140,7 @@ mod tests {
     use crate::conformance::sample_data::{
         erased_summary, new_conversation_id, single_record_append,
     };
-    use frontdesk_core::cluster::commit_log::LogCoverage;
+    use frontdesk_core::commit_log::LogCoverage;
 
     #[test]
     fn lost_commits_take_their_rows_along_and_later_ones_get_other_tokens() {

@@ -8,7 +8,7 @@ use crate::log_rows::{
 };
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;
-use frontdesk_core::cluster::commit_log::{LogMark, LogPage, LogPosition};
+use frontdesk_core::commit_log::{LogMark, LogPage, LogPosition};
 use tokio_postgres::Row;
 
 /// One step of trimming deletes a few megabytes at most, and no append waits for it.

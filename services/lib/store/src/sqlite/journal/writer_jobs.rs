@@ -4,8 +4,8 @@ use crate::journal::{
     Append, AppendOutcome, JournalError, PayloadReplacement, ReadCursors, Record, Snapshot,
 };
 use crate::sql_common;
-use frontdesk_core::cluster::commit_log::LogMark;
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::commit_log::LogMark;
 use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
 use frontdesk_proto::convert::encode_summary;
