@@ -18,6 +18,7 @@ fn select_rows_of_site(table: &DeskTable) -> StoreResult<Option<&'static str>> {
         // These belong to the installation.
         "change_counter" | "change_log" | "email_key" | "setup" => return Ok(None),
         "encryption_keys" | "encryption_key_holders" | "next_format" => return Ok(None),
+        "stream_positions" => return Ok(None),
         // These record that data is gone.
         "audit" | "deleted_conversations" | "deleted_sites" | "logged_erasures" => return Ok(None),
         // Its rows go with their conversations.
