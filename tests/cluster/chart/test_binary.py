@@ -114,16 +114,20 @@ class RenderedSettings(unittest.TestCase):
     def test_role_reads_only_its_own_settings(self):
         """A changed setting of one role does not replace the pods of other roles."""
         roles = ("gateway", "sessions", "queueing", "routing", "desk", "courier")
-        allowed_sections = {f"run_{role}": {role} for role in roles} | {"run_assistant": {"courier"}}
-        # Only gateways read these settings there.
-        allowed_sections |= {"collect_process_info": {"gateway"}, "serve_clients": {"gateway"}}
+        allowed_sections = {f"start_{role}": {role} for role in roles} | {"start_assistant": {"courier"}}
+        # Only the processes with that role read settings in these functions.
+        allowed_sections |= {"collect_process_info": {"gateway"}, "serve_clients": {"gateway"}, "set_up_desk": {"desk"}}
         all_used_sections = set()
         for file in (chart.REPOSITORY_FOLDER / "services/node/src/cluster").glob("*.rs"):
             for function in re.split(r"\bfn ", file.read_text()):
                 name = re.match(r"\w*", function)[0]
-                used_sections = set(re.findall(rf"settings\s*\.(?:complete_)?({'|'.join(roles)})(?:_settings)?\b", function))
-                self.assertLessEqual(used_sections, allowed_sections.get(name, set()), name)
-                all_used_sections |= used_sections
+                # This function has a condition for each role.
+                for block in function.split("\n    if ") if name == "start_roles" else [function]:
+                    started = re.search(r"wiring\.(start_\w+)", block)
+                    place = started[1] if started else name
+                    used_sections = set(re.findall(rf"settings\s*\.(?:complete_)?({'|'.join(roles)})(?:_settings)?\b", block))
+                    self.assertLessEqual(used_sections, allowed_sections.get(place, set()), place)
+                    all_used_sections |= used_sections
         self.assertEqual(all_used_sections, {"gateway", "sessions", "queueing", "routing", "desk", "courier"})
 
     def test_defaults_in_templates_match_the_binary(self):
