@@ -81,9 +81,9 @@ async fn chats_outlast_a_killed_node_beside_a_single_role() {
     })
     .await;
 
-    drop((chats, agent));
+    // The voter reads its certificates from the cluster's folder, so it must end first.
+    drop((chats, agent, voter));
     cluster.stop();
-    drop(voter);
 }
 
 /// Nothing listens at the address that this node gives the cluster, so any call to itself over the
