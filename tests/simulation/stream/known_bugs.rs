@@ -27,7 +27,7 @@ impl StreamBug {
     pub(crate) fn database_trigger(self) -> Option<&'static str> {
         match self {
             Self::PositionIsNotStored => Some(
-                "CREATE TRIGGER bug AFTER UPDATE OF saves ON stream_positions
+                "CREATE TRIGGER bug AFTER UPDATE OF read_at ON stream_positions
                 BEGIN UPDATE stream_positions SET log_position = NULL; END",
             ),
             Self::WaitingRowsAreNotStored => {
