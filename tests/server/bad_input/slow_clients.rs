@@ -56,7 +56,8 @@ async fn half_open_connection_is_closed() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn clients_that_never_read_do_not_affect_others() {
-    let options = ServerOptions::default().with_setting("gateway.ping_interval_seconds", 1);
+    // The server notices at a ping that a client does not read.
+    let options = ServerOptions::default().with_setting("gateway.ping_interval_seconds", 3);
     let server = options.start_server().await;
     let (mut sending_client, id, token) =
         server.start_chat_with_token(Transport::WebSocketProtobuf, "first").await;
@@ -74,8 +75,10 @@ async fn clients_that_never_read_do_not_affect_others() {
     let mut peak_memory = memory_before;
     for n in 0..MESSAGE_COUNT {
         let text = format!("{n} {padding}");
-        sending_client.send_message(&id, &text).await;
-        reading_client.wait_for_message(&text).await;
+        // A test connection answers pings only while it is read, so each is read while the other
+        // one waits. Otherwise one slow commit would make the reader look silent.
+        reading_client.read_frames_until(sending_client.send_message(&id, &text)).await;
+        sending_client.read_frames_until(reading_client.wait_for_message(&text)).await;
         peak_memory = peak_memory.max(server.process().resident_bytes());
     }
     let memory_growth = peak_memory.saturating_sub(memory_before);
