@@ -18,10 +18,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tracing::warn;
 
-/// The interval between sweeps.
+/// Sweeps run only at multiples of this time. All shards then share one wake-up of a thread, and
+/// their read cursors share one or two statements.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
-/// Sweeps run only at multiples of this time. Many shards then share one wake-up of a thread.
-const SWEEP_GRID: Duration = Duration::from_millis(250);
 /// Limits a rest, whatever the idle time is.
 const LONGEST_REST: Duration = Duration::from_secs(60);
 /// The number of searches for idle conversations within the idle time. A search visits every
@@ -48,13 +47,13 @@ impl Shard {
 
     pub(super) fn end_of_rest(&self) -> Instant {
         // Without the extra step, the grid would wake the shard just before the check is due.
-        let rest = self.time_until_eviction_check().saturating_add(SWEEP_GRID);
-        self.last_grid_time_within(rest.clamp(SWEEP_INTERVAL, LONGEST_REST))
+        let rest = self.time_until_eviction_check().saturating_add(SWEEP_INTERVAL);
+        self.last_grid_time_within(rest.min(LONGEST_REST))
     }
 
     fn last_grid_time_within(&self, pause: Duration) -> Instant {
         let latest = (self.turn_started_at + pause) - self.deps.sweep_origin;
-        let millis = latest.as_millis() / SWEEP_GRID.as_millis() * SWEEP_GRID.as_millis();
+        let millis = latest.as_millis() / SWEEP_INTERVAL.as_millis() * SWEEP_INTERVAL.as_millis();
         self.deps.sweep_origin + Duration::from_millis(millis as u64)
     }
 
