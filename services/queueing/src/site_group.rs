@@ -20,7 +20,7 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ShardOwnership;
 use frontdesk_rpc::api::queueing::{QueueKey, QueuePosition, QueueView};
 use frontdesk_rpc::api::reconcile_schedule::is_push_overdue;
-use frontdesk_rpc::api::sessions::Sessions;
+use frontdesk_rpc::api::sessions::{HintReaders, Sessions};
 use frontdesk_runtime::clock::Clock;
 use frontdesk_telemetry::metric_catalog;
 use std::collections::{BTreeSet, HashMap};
@@ -398,7 +398,7 @@ impl SiteGroup {
             for (conversation, position) in updates {
                 self.sessions.send_hint_to_gateways(
                     conversation,
-                    false,
+                    HintReaders::Everyone,
                     position_updates::encode_position_update(conversation, &position),
                 );
             }

@@ -14,6 +14,7 @@ use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::command_reply::CommandReplyFuture;
 use frontdesk_rpc::api::sessions::{
     ConversationOwner, EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
+    HintReaders,
 };
 use frontdesk_telemetry::traces;
 use std::time::Duration;
@@ -96,9 +97,9 @@ impl ConversationOwner for SessionsService {
     fn send_hint_to_gateways(
         &self,
         conversation: ConversationId,
-        staff_only: bool,
+        readers: HintReaders,
         encoded_frame: Bytes,
     ) {
-        self.post_request(ShardRequest::Hint { conversation, staff_only, encoded_frame });
+        self.post_request(ShardRequest::Hint { conversation, readers, encoded_frame });
     }
 }

@@ -93,6 +93,7 @@ impl SessionsService {
                 settings: Arc::new(settings),
                 journal: deps.journal.clone(),
                 bus: deps.bus,
+                read_receipts: Arc::default(),
                 clock: deps.clock,
                 notifier,
                 courier_notifier: courier_notifier.clone(),
@@ -105,6 +106,11 @@ impl SessionsService {
                 sweep_origin: tokio::time::Instant::now(),
             };
 
+            let endless_tasks = Supervisor::new();
+            let receipts = shard_deps.read_receipts.clone();
+            let publishing = receipts.publish_remaining_receipts(shard_deps.bus.clone());
+            endless_tasks.spawn_vital("sessions.read_receipts", publishing);
+
             let service = Self {
                 mailboxes: ShardMailboxes::default(),
                 epochs: ShardEpochs::default(),
@@ -116,7 +122,7 @@ impl SessionsService {
                 shard_deps: Mutex::new(Some(shard_deps)),
                 shard_tasks: Mutex::default(),
                 notifier_task,
-                endless_tasks: Supervisor::new(),
+                endless_tasks,
                 removed_gateways,
                 site_rules,
                 courier_notifier,

@@ -11,7 +11,7 @@ use frontdesk_core::conversation::{
 use frontdesk_core::ids::{ConversationId, NodeId, SiteId};
 use frontdesk_core::principal::{Origin, Participant, Principal};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest};
+use frontdesk_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest, HintReaders};
 use frontdesk_store::journal::DedupKey;
 use frontdesk_telemetry::traces::{Span, TraceSpanKind};
 use tokio::sync::oneshot;
@@ -105,7 +105,7 @@ pub(crate) enum ShardRequest {
     Inspect(ConversationId, ShardAnswerSender<Option<ConversationView>>),
     Hint {
         conversation: ConversationId,
-        staff_only: bool,
+        readers: HintReaders,
         encoded_frame: Bytes,
     },
     /// A read of the journal ended before the last event in memory.

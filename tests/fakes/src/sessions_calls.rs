@@ -20,8 +20,8 @@ use frontdesk_rpc::api::command_reply::CommandReplyFuture;
 use frontdesk_rpc::api::sessions::{
     ConversationFilter, ConversationOwner, ConversationPageStart, ConversationSummaryPage,
     EventPage, EventPageEntry, EventPageQuery, FollowedEvent, FollowedEventPage,
-    GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions, StatisticsRecordPage,
-    TimerPage,
+    GatewayAttachReply, GatewayAttachRequest, HintReaders, ScannedEventPage, Sessions,
+    StatisticsRecordPage, TimerPage,
 };
 use prost::Message as _;
 use std::cmp::Reverse;
@@ -163,9 +163,14 @@ impl ConversationOwner for FakeSessions {
         Ok(EventPage { events: page.collect(), has_more, ..Default::default() })
     }
 
-    fn send_hint_to_gateways(&self, id: ConversationId, staff_only: bool, encoded_frame: Bytes) {
+    fn send_hint_to_gateways(
+        &self,
+        id: ConversationId,
+        readers: HintReaders,
+        encoded_frame: Bytes,
+    ) {
         let frame = ServerFrame::decode(encoded_frame).unwrap().frame.unwrap();
-        self.hints.lock().push((id, staff_only, frame));
+        self.hints.lock().push((id, readers != HintReaders::Everyone, frame));
     }
 
     fn subscribe_shard_owner_changes(&self) -> broadcast::Receiver<ShardId> {

@@ -1,5 +1,6 @@
 //! What all shards of a process share.
 
+use super::read_receipts::WaitingReceipts;
 use crate::bug_reports::BugReports;
 use crate::change_notifier::ChangeNotifier;
 use crate::courier_notifier::CourierNotifier;
@@ -26,6 +27,7 @@ pub(crate) struct ShardDeps {
     pub(crate) settings: Arc<SessionsSettings>,
     pub(crate) journal: Arc<dyn Journal>,
     pub(crate) bus: Arc<dyn Bus>,
+    pub(crate) read_receipts: Arc<WaitingReceipts>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) notifier: ChangeNotifier,
     pub(crate) courier_notifier: Arc<CourierNotifier>,

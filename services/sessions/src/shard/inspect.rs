@@ -2,6 +2,7 @@
 //! waits for the journal. The description contains no chat text and no names.
 
 use super::active_conversation::ActiveConversation;
+use super::attached_gateways::AttachedGateways;
 use super::shard_state::Shard;
 use crate::actor_map::ActorState;
 use crate::shard_statistics::ConversationView;
@@ -17,7 +18,8 @@ impl Shard {
         id: ConversationId,
         now: Timestamp,
     ) -> Option<ConversationView> {
-        let gateways = self.attached_gateways.get(&id).into_iter().flatten();
+        let gateways =
+            self.attached_gateways.get(&id).into_iter().flat_map(AttachedGateways::gateway_ids);
         let mut view = ConversationView {
             shard: self.id.get(),
             epoch: self.epoch.get(),

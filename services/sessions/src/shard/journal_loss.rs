@@ -42,7 +42,7 @@ impl Shard {
         if let Some(gateways) = self.attached_gateways.get(&id) {
             let conversation_id = bytes::Bytes::copy_from_slice(id.as_bytes());
             let loss = JournalLoss { conversation_id, head_seq: head.get() };
-            self.outgoing_batches.add_delivery(gateways, Kind::JournalLoss(loss));
+            self.outgoing_batches.add_delivery(gateways.gateway_ids(), Kind::JournalLoss(loss));
         }
     }
 }

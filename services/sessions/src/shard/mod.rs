@@ -9,6 +9,7 @@
 
 mod active_conversation;
 mod append_in_flight;
+mod attached_gateways;
 mod commit;
 mod deps;
 mod inspect;
@@ -19,6 +20,7 @@ mod load;
 mod next_format;
 mod outgoing;
 mod outgoing_batches;
+mod read_receipts;
 mod reload;
 mod removed_gateways;
 mod replies;

@@ -3,6 +3,7 @@
 
 use super::active_conversation::EncodedEvent;
 use super::load::payload_for_readers;
+use super::outgoing_batches::build_hint;
 use super::shard_state::Shard;
 use super::state_push::{CommittedState, StatePush};
 use super::trace_spans;
@@ -14,8 +15,7 @@ use frontdesk_core::ids::{ConversationId, NodeId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::{OutgoingEventDelivery, encode_delivery_into};
-use frontdesk_proto::internal::HintDelivery;
-use frontdesk_proto::internal::delivery::Kind;
+use frontdesk_proto::internal::Delivery;
 use frontdesk_rpc::api::courier::{PushedCommit, PushedEvent};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -32,9 +32,9 @@ impl Shard {
         let staff_push = StatePush::for_staff(events, state);
         let visitor_push = StatePush::for_visitor(events, state);
         for (index, EncodedEvent { record, access_change, trace }) in events.iter().enumerate() {
-            let trace = trace
-                .as_deref()
-                .map(|trace| trace_spans::record_publish_span(*trace, gateways.len()));
+            let trace = trace.as_deref().map(|trace| {
+                trace_spans::record_publish_span(*trace, gateways.gateway_ids().len())
+            });
             let delivery = OutgoingEventDelivery {
                 conversation: id,
                 seq: record.seq,
@@ -46,7 +46,7 @@ impl Shard {
                 visitor_state: visitor_push.bytes_for_event(index),
                 trace_context: trace,
             };
-            for gateway in gateways {
+            for gateway in gateways.gateway_ids() {
                 encode_delivery_into(&delivery, self.outgoing_batches.get_or_create_batch(gateway));
             }
         }
@@ -61,16 +61,23 @@ impl Shard {
         encoded_frame: Bytes,
     ) {
         let Some(gateways) = self.attached_gateways.get(&id) else { return };
-        let excluded_sender =
-            excluded_sender.map_or_else(Bytes::new, |id| Bytes::copy_from_slice(id.as_bytes()));
-        let conversation_id = Bytes::copy_from_slice(id.as_bytes());
-        let hint = HintDelivery {
-            conversation_id,
-            staff_only,
-            excluded_participant_id: excluded_sender,
-            encoded_frame,
-        };
-        self.outgoing_batches.add_delivery(gateways, Kind::Hint(hint));
+        let hint = build_hint(id, staff_only, excluded_sender, encoded_frame);
+        let receivers = gateways.gateways_for_hint(staff_only, excluded_sender);
+        self.outgoing_batches.add_delivery(receivers, hint);
+    }
+
+    /// Like `queue_hint_for_gateways`, but the receipt may wait for a later batch.
+    pub(super) fn queue_read_receipt(
+        &self,
+        id: ConversationId,
+        reader: Uuid,
+        encoded_frame: Bytes,
+    ) {
+        let Some(gateways) = self.attached_gateways.get(&id) else { return };
+        let receipt = Delivery { kind: Some(build_hint(id, false, Some(reader), encoded_frame)) };
+        for gateway in gateways.gateways_for_hint(false, Some(reader)) {
+            self.deps.read_receipts.queue_receipt(gateway, receipt.clone());
+        }
     }
 
     pub(super) fn detach_gateway(
@@ -88,7 +95,7 @@ impl Shard {
         if scope != ReadersToDetach::VisitorOnly
             && let Some(gateways) = self.attached_gateways.get_mut(&id)
         {
-            gateways.retain(|g| g != gateway);
+            gateways.detach_matching(|attached| attached == gateway);
             if gateways.is_empty() {
                 self.attached_gateways.remove(&id);
                 self.durable_heads.remove(&id);

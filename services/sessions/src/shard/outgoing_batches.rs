@@ -1,5 +1,6 @@
 //! Collects the deliveries of one turn, and publishes them as one batch for each gateway.
 
+use super::attached_gateways::AttachedGateways;
 use super::deps::ShardDeps;
 use bytes::{BufMut as _, Bytes, BytesMut};
 use frontdesk_bus::PublishOutcome;
@@ -11,6 +12,7 @@ use frontdesk_proto::internal::{Delivery, DeliveryBatch, HintDelivery};
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{ServerFrame, VisitorPresencePush};
 use prost::Message as _;
+use uuid::Uuid;
 
 /// The tag of the field `deliveries` of `DeliveryBatch` (field 1, length-delimited). Protobuf fields
 /// may come in any order, so each delivery can be appended to a batch separately.
@@ -37,7 +39,11 @@ impl OutgoingBatches {
     }
 
     /// Adds a delivery for each of these gateways. Events use the faster `encode_delivery_into`.
-    pub(super) fn add_delivery(&mut self, gateways: &[NodeId], kind: Kind) {
+    pub(super) fn add_delivery<'a>(
+        &mut self,
+        gateways: impl IntoIterator<Item = &'a NodeId>,
+        kind: Kind,
+    ) {
         let delivery = Delivery { kind: Some(kind) };
         for gateway in gateways {
             let batch = self.get_or_create_batch(gateway);
@@ -53,25 +59,21 @@ impl OutgoingBatches {
     /// Adds a hint for the staff. `left_at` is `None` if the visitor is connected.
     pub(super) fn add_visitor_presence(
         &mut self,
-        gateways: &[NodeId],
+        gateways: &AttachedGateways,
         id: ConversationId,
         left_at: Option<Timestamp>,
     ) {
         let left_at = left_at.map(timestamp_to_proto);
         let push = VisitorPresencePush { conversation_id: id.to_string(), left_at };
-        let hint = HintDelivery {
-            conversation_id: Bytes::copy_from_slice(id.as_bytes()),
-            staff_only: true,
-            excluded_participant_id: Bytes::new(),
-            encoded_frame: encode_server_frame(Frame::VisitorPresence(push)),
-        };
-        self.add_delivery(gateways, Kind::Hint(hint));
+        let hint = build_hint(id, true, None, encode_server_frame(Frame::VisitorPresence(push)));
+        self.add_delivery(gateways.gateways_for_hint(true, None), hint);
     }
 
     pub(super) fn publish_batches(&mut self, deps: &ShardDeps) {
         for (gateway, batch) in self.batches.iter_mut().filter(|(_, batch)| !batch.is_empty()) {
             let published_at_ms = deps.clock.now().as_millis();
-            DeliveryBatch { deliveries: Vec::new(), published_at_ms }
+            let deliveries = deps.read_receipts.take_receipts(gateway);
+            DeliveryBatch { deliveries, published_at_ms }
                 .encode(batch)
                 .expect("a growing buffer always has enough space");
             if deps.bus.publish_to_gateway(gateway, batch.split().freeze())
@@ -81,6 +83,18 @@ impl OutgoingBatches {
             }
         }
     }
+}
+
+pub(super) fn build_hint(
+    id: ConversationId,
+    staff_only: bool,
+    excluded_sender: Option<Uuid>,
+    encoded_frame: Bytes,
+) -> Kind {
+    let excluded_participant_id =
+        excluded_sender.map_or_else(Bytes::new, |id| Bytes::copy_from_slice(id.as_bytes()));
+    let conversation_id = Bytes::copy_from_slice(id.as_bytes());
+    Kind::Hint(HintDelivery { conversation_id, staff_only, excluded_participant_id, encoded_frame })
 }
 
 pub(super) fn encode_server_frame(frame: Frame) -> Bytes {

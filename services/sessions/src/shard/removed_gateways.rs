@@ -8,7 +8,7 @@ impl Shard {
         let now = self.deps.clock.now();
         let newly_absent = self.visitor_presence.remove_gateways(&removed_gateways, now);
         self.attached_gateways.retain(|id, gateways| {
-            gateways.retain(|gateway| !removed_gateways.contains(gateway));
+            gateways.detach_matching(|gateway| removed_gateways.contains(gateway));
             if gateways.is_empty() {
                 self.durable_heads.remove(id);
             }

@@ -53,24 +53,24 @@ impl Shard {
         let Origin::Client(principal) = &pending_command.envelope.origin else { return };
         let id = pending_command.envelope.conversation;
         let by = || Some(participant_to_proto(&principal.to_participant()));
-        let (staff_only, frame) = match pending_command.envelope.command {
+        match pending_command.envelope.command {
             Command::Typing { typing, ref text } => {
                 // Otherwise a blocked visitor could go on writing to the staff.
                 let draft = text.as_deref().filter(|_| self.is_conversation_open(id));
                 let text = draft.unwrap_or_default().to_owned();
                 let push = TypingPush { conversation_id: id.to_string(), by: by(), typing, text };
-                (draft.is_some(), Frame::Typing(push))
+                let frame = encode_server_frame(Frame::Typing(push));
+                self.queue_hint_for_gateways(id, draft.is_some(), Some(principal.id), frame);
             }
             Command::MarkRead { seq } => {
                 self.record_read_cursor(id, principal, seq);
-                let conversation_id = id.to_string();
-                let seq = seq.get();
-                (false, Frame::ReadReceipt(ReadReceiptPush { conversation_id, by: by(), seq }))
+                let push =
+                    ReadReceiptPush { conversation_id: id.to_string(), by: by(), seq: seq.get() };
+                let frame = encode_server_frame(Frame::ReadReceipt(push));
+                self.queue_read_receipt(id, principal.id, frame);
             }
-            _ => return,
-        };
-        let frame = encode_server_frame(frame);
-        self.queue_hint_for_gateways(id, staff_only, Some(principal.id), frame);
+            _ => {}
+        }
     }
 
     fn is_conversation_open(&self, id: ConversationId) -> bool {

@@ -2,6 +2,7 @@
 //! that no client has to reconnect. No conversation in memory is trusted afterwards.
 
 use super::active_conversation::{ActiveConversation, EventEncoder, UncommittedPool};
+use super::attached_gateways::AttachedGateways;
 use super::outgoing_batches::OutgoingBatches;
 use super::shard_state::Shard;
 use frontdesk_core::ids::NodeId;
@@ -62,9 +63,9 @@ impl Shard {
     /// The panic may have come between a commit and its publish. No batch is missing then, so the
     /// gateways would see no gap.
     fn tell_gateways_of_restart(&mut self) {
-        let gateways: BTreeSet<&NodeId> = self.attached_gateways.values().flatten().collect();
-        let gateways: Vec<NodeId> = gateways.into_iter().cloned().collect();
+        let gateways: BTreeSet<&NodeId> =
+            self.attached_gateways.values().flat_map(AttachedGateways::gateway_ids).collect();
         let restart = ShardRestart { shard: self.id.get().into() };
-        self.outgoing_batches.add_delivery(&gateways, Kind::ShardRestart(restart));
+        self.outgoing_batches.add_delivery(gateways, Kind::ShardRestart(restart));
     }
 }

@@ -42,8 +42,9 @@ impl Shard {
         }
         self.quarantine.begin_work(id);
 
-        if let ShardRequest::Hint { staff_only, encoded_frame, .. } = request {
-            self.queue_hint_for_gateways(id, staff_only, None, encoded_frame);
+        if let ShardRequest::Hint { readers, encoded_frame, .. } = request {
+            let sender = readers.excluded_agent().map(|agent| agent.as_uuid());
+            self.queue_hint_for_gateways(id, sender.is_some(), sender, encoded_frame);
             return;
         }
         if let ShardRequest::Inspect(_, answer) = request {
@@ -167,16 +168,14 @@ impl Shard {
                 if let Ok(reply) = &mut result {
                     let gateways = self.attached_gateways.entry(id).or_default();
                     if attach_request.principal.role == UserRole::Visitor {
-                        if !gateways.is_empty() && !self.visitor_presence.is_connected(id) {
+                        if !self.visitor_presence.is_connected(id) {
                             self.outgoing_batches.add_visitor_presence(gateways, id, None);
                         }
                         self.visitor_presence.record_connection(id, &attach_request.gateway);
                     } else {
                         self.visitor_presence.add_status_to_summary(&mut reply.summary);
                     }
-                    if !gateways.contains(&attach_request.gateway) {
-                        gateways.push(attach_request.gateway.clone());
-                    }
+                    gateways.attach_reader(&attach_request.gateway, &attach_request.principal);
                 }
                 DeferredReply::Attach(attach_request, answer, result)
             }

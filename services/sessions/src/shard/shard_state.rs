@@ -4,6 +4,7 @@ use super::active_conversation::{
     ActiveConversation, EventEncoder, MAX_WAITING_REQUESTS, UncommittedPool,
 };
 use super::append_in_flight::AppendInFlight;
+use super::attached_gateways::AttachedGateways;
 use super::deps::ShardDeps;
 use super::load::LoadResult;
 use super::outgoing_batches::OutgoingBatches;
@@ -13,7 +14,7 @@ use crate::mailboxes::MailboxReceiver;
 use crate::shard_requests::ShardRequest;
 use crate::shard_statistics::ShardStatistics;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId};
+use frontdesk_core::ids::{ConversationId, Epoch, Seq, SiteId};
 use frontdesk_runtime::Quarantine;
 use frontdesk_store::journal::{JournalError, ReadCursors};
 use futures::future::BoxFuture;
@@ -33,7 +34,7 @@ pub(crate) struct Shard {
     pub(super) actors: ActorMap<ConversationId, Box<ActiveConversation>, ShardRequest>,
     /// The gateways that follow each conversation. They are stored apart from the conversations, so
     /// that they remain when a conversation is removed from memory.
-    pub(super) attached_gateways: HashMap<ConversationId, Vec<NodeId>>,
+    pub(super) attached_gateways: HashMap<ConversationId, AttachedGateways>,
     pub(super) visitor_presence: VisitorPresence,
     pub(super) appends_in_flight: FuturesUnordered<AppendInFlight>,
     /// Appends that were given up. The journal may still apply them.

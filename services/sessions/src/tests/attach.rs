@@ -4,12 +4,12 @@ use crate::SessionsSettings;
 use crate::testing::*;
 use bytes::Bytes;
 use frontdesk_core::conversation::Command;
-use frontdesk_core::ids::Seq;
+use frontdesk_core::ids::{AgentId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::v1::ServerFrame;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::ConversationOwner as _;
+use frontdesk_rpc::api::sessions::{ConversationOwner as _, HintReaders};
 use futures::FutureExt as _;
 use prost::Message as _;
 
@@ -70,6 +70,7 @@ async fn detach_waits_for_earlier_attach() {
 #[tokio::test(start_paused = true)]
 async fn typing_and_read_hints_are_not_stored() {
     let (fixture, id, visitor) = SessionsFixture::with_followed_chat().await;
+    fixture.attach_reader(id, &test_agent(7), 0).await.unwrap();
     fixture
         .submit_command(id, &visitor, Command::Typing { typing: true, text: None })
         .await
@@ -93,11 +94,39 @@ async fn typing_and_read_hints_are_not_stored() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn hints_from_other_roles_reach_attached_gateways() {
+async fn busy_owner_sends_read_receipts_with_other_batches() {
+    let (fixture, id, visitor) = SessionsFixture::with_followed_chat().await;
+    let agent = test_agent(7);
+    let mark_read = || fixture.submit_command(id, &agent, Command::MarkRead { seq: Seq::new(4) });
+    for _ in 0..20 {
+        mark_read().await.unwrap();
+        run_ready_tasks().await;
+    }
+    let batch_count = fixture.bus.published_batch_count();
+    assert!(batch_count < 20, "each receipt had a batch of its own");
+
+    fixture.send_message(id, &visitor, "m1").await;
+    run_ready_tasks().await;
+    assert_eq!(fixture.bus.published_batch_count(), batch_count + 1);
+    assert_eq!(fixture.bus.published_hints().len(), 20);
+
+    mark_read().await.unwrap();
+    tokio::time::sleep(std::time::Duration::from_millis(250)).await;
+    assert_eq!(fixture.bus.published_hints().len(), 21);
+}
+
+#[tokio::test(start_paused = true)]
+async fn hints_from_other_roles_reach_gateways_with_a_reader() {
     let (fixture, id, visitor) = SessionsFixture::with_chat().await;
-    fixture.sessions.send_hint_to_gateways(id, true, Bytes::from_static(b"lost"));
+    let send_hint = |readers: HintReaders, frame: &'static [u8]| {
+        fixture.sessions.send_hint_to_gateways(id, readers, Bytes::from_static(frame));
+    };
+    let colleagues_of = |n| HintReaders::ColleaguesOf(AgentId::from_uuid(test_agent(n).id));
+    send_hint(HintReaders::Everyone, b"lost");
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
-    fixture.sessions.send_hint_to_gateways(id, true, Bytes::from_static(b"frame"));
+    fixture.attach_reader(id, &test_agent(7), 0).await.unwrap();
+    send_hint(colleagues_of(7), b"needless");
+    send_hint(colleagues_of(8), b"frame");
     run_ready_tasks().await;
     let hints = fixture.bus.published_hints();
     assert_eq!(hints.len(), 1);

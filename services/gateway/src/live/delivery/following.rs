@@ -173,8 +173,14 @@ async fn reattach_conversation(
     shared: &Arc<LiveState>,
     id: ConversationId,
 ) -> Result<(), ApiError> {
-    // The visitor comes first, so that the owner knows that the visitor is connected.
+    // The owner publishes hints only for the readers that it knows, so each one attaches.
+    let mut is_attached = false;
     for reader in shared.registry.readers_of_conversation(id) {
+        // An attach after the reader has left would make a visitor count as connected for good.
+        if !shared.registry.is_following(id, &reader) {
+            continue;
+        }
+
         let request = GatewayAttachRequest {
             conversation: id,
             principal: reader.principal.clone(),
@@ -184,9 +190,10 @@ async fn reattach_conversation(
         };
 
         match shared.deps.sessions.attach_gateway(request).await {
+            Ok(_) if is_attached => {}
             Ok(GatewayAttachReply { summary, .. }) => {
                 shared.registry.detect_missed_events(id, summary.head_seq, summary.public_head_seq);
-                return Ok(());
+                is_attached = true;
             }
             Err(error) if error.is_retryable() => return Err(error),
             // Another reader may still have access.
@@ -245,5 +252,22 @@ mod tests {
         fixture.calls.heal();
         sleep(Duration::from_secs(5)).await;
         assert_eq!(sessions.attached_gateway_count(id), 1);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn new_owner_learns_of_every_reader() {
+        let fixture = GatewayFixture::start().await;
+        let shared = &fixture.gateway.shared.live;
+        let visitor = new_reader(UserRole::Visitor, Uuid::now_v7());
+        let supervisor = new_reader(UserRole::Supervisor, Uuid::now_v7());
+        let id = fixture.sessions.start_conversation(&visitor.principal);
+        for reader in [&visitor, &supervisor] {
+            follow_conversation(shared, reader, id, Seq::ZERO).await.unwrap();
+        }
+        let earlier_attaches = fixture.calls.count("attach_gateway");
+
+        reattach_conversations(shared, vec![id]).await;
+
+        assert_eq!(fixture.calls.count("attach_gateway"), earlier_attaches + 2);
     }
 }

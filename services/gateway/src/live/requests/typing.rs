@@ -8,6 +8,7 @@ use frontdesk_core::conversation::{Command, MAX_TYPING_TEXT_BYTES};
 use frontdesk_core::principal::UserRole;
 use frontdesk_proto::convert::participant_to_proto;
 use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::api::sessions::HintReaders;
 use prost::Message as _;
 use std::sync::Arc;
 
@@ -36,7 +37,7 @@ pub(super) fn send_viewing_hint(
     client: &Arc<ConnectedClient>,
     v1::Viewing { conversation_id, viewing }: v1::Viewing,
 ) -> RequestResult {
-    client.require_agent_or_supervisor()?;
+    let readers = HintReaders::ColleaguesOf(client.require_agent_or_supervisor()?);
     let client = client.clone();
     let id = conversation_id.parse()?;
     Ok(RequestExecution::Concurrent(Box::pin(async move {
@@ -46,7 +47,11 @@ pub(super) fn send_viewing_hint(
         let by = Some(participant_to_proto(&client.principal().to_participant()));
         let push = v1::ViewingPush { conversation_id: id.to_string(), by, viewing };
         let frame = v1::ServerFrame { id: 0, frame: Some(Frame::Viewing(push)) };
-        client.shared.deps.sessions.send_hint_to_gateways(id, true, frame.encode_to_vec().into());
+        client.shared.deps.sessions.send_hint_to_gateways(
+            id,
+            readers,
+            frame.encode_to_vec().into(),
+        );
         Ok(Some(Frame::Done(v1::Done {})))
     })))
 }

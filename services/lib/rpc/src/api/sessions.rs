@@ -45,6 +45,23 @@ pub struct GatewayAttachReply {
     pub visible_head: Seq,
 }
 
+/// The readers of a conversation who get a hint.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum HintReaders {
+    Everyone,
+    /// The staff, except for this agent.
+    ColleaguesOf(AgentId),
+}
+
+impl HintReaders {
+    pub fn excluded_agent(self) -> Option<AgentId> {
+        match self {
+            Self::Everyone => None,
+            Self::ColleaguesOf(agent) => Some(agent),
+        }
+    }
+}
+
 /// Selects a page of a conversation's events for one reader.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EventPageQuery {
@@ -202,7 +219,8 @@ pub trait ConversationOwner: Send + Sync + 'static {
         self.submit_command(envelope)
     }
 
-    /// Attaches a gateway. A gateway calls this once for each of its readers.
+    /// Attaches a gateway. A gateway calls this once for each of its readers, also at a new owner,
+    /// because it gets only the hints that one of these readers may see.
     async fn attach_gateway(
         &self,
         request: GatewayAttachRequest,
@@ -218,11 +236,11 @@ pub trait ConversationOwner: Send + Sync + 'static {
     async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError>;
 
     /// Sends an encoded `ServerFrame` push to the gateways attached to a conversation. It may be
-    /// lost. `staff_only` hides it from the visitor.
+    /// lost.
     fn send_hint_to_gateways(
         &self,
         conversation: ConversationId,
-        staff_only: bool,
+        readers: HintReaders,
         encoded_frame: Bytes,
     );
 

@@ -1,5 +1,10 @@
 //! A stream to one owner, which carries batches of calls and their answers.
 //!
+//! A message costs both processes a wake-up, but a further call in it is nearly free. Most calls of
+//! a real team are hints, read marks and detaches, for which nobody waits. On a busy link they
+//! therefore stay until an urgent call takes them along, in order, or until `HINT_INTERVAL` has
+//! passed. A quiet link sends them at once.
+//!
 //! When the stream ends or a shard moves, all unanswered calls return to their queue in their
 //! original order. Later calls must never overtake them.
 
@@ -28,6 +33,8 @@ const MAX_CALLS_PER_MESSAGE: usize = 256;
 const MAX_QUEUED_MESSAGES: usize = 16;
 /// Time between the messages of a busy link, unless they are full.
 const SEND_INTERVAL: Duration = Duration::from_millis(2);
+/// Time between those messages of a busy link that have no urgent call.
+const HINT_INTERVAL: Duration = Duration::from_millis(200);
 /// Limit for opening the stream.
 const OPEN_DEADLINE: Duration = Duration::from_secs(2);
 /// Interval for dropping calls whose callers have given up.
@@ -101,11 +108,17 @@ impl OwnerLink {
         let mut answers = opened.map_err(|s| error_from_rpc_status(&s))?.into_inner();
         let mut sweep = tokio::time::interval(SWEEP_INTERVAL);
         let mut pacer = Pacer::new(SEND_INTERVAL);
+        let mut hint_pacer = Pacer::new(HINT_INTERVAL);
         loop {
-            let is_full = self.unsent_calls.len() + self.calls.len() >= MAX_CALLS_PER_MESSAGE;
+            self.take_calls_for_next_message();
+            let is_full = self.unsent_calls.len() >= MAX_CALLS_PER_MESSAGE;
+            let may_wait =
+                !is_full && !self.unsent_calls.iter().any(|routed| routed.queued_call.is_urgent);
             let turn = async {
                 let permit = out.reserve().await;
-                if !is_full {
+                if may_wait {
+                    hint_pacer.wait_for_turn().await;
+                } else if !is_full {
                     pacer.wait_for_turn().await;
                 }
                 permit
@@ -120,14 +133,14 @@ impl OwnerLink {
                 Some(shard) = self.recalled_shards.recv() => self.requeue_calls_of_shard(shard),
                 // The permit comes first, so that a call taken from the queue is certain to be
                 // sent.
-                permit = turn, if self.has_unsent_calls() => {
+                permit = turn, if !self.unsent_calls.is_empty() => {
                     let permit = permit
                         .map_err(|_| ApiError::unavailable("the owner closed the connection"))?;
                     permit.send(self.pack_next_message());
                 }
-                first = self.calls.recv(), if !self.has_unsent_calls() => {
-                    let Some(first) = first else { return Ok(()) };
-                    self.unsent_calls.push_back(first);
+                next = self.calls.recv(), if may_wait => {
+                    let Some(next) = next else { return Ok(()) };
+                    self.unsent_calls.push_back(next);
                     // The other tasks of this wake-up add their calls.
                     tokio::task::yield_now().await;
                 }
@@ -136,8 +149,12 @@ impl OwnerLink {
         }
     }
 
-    fn has_unsent_calls(&self) -> bool {
-        !self.unsent_calls.is_empty() || !self.calls.is_empty()
+    fn take_calls_for_next_message(&mut self) {
+        while self.unsent_calls.len() < MAX_CALLS_PER_MESSAGE
+            && let Ok(routed) = self.calls.try_recv()
+        {
+            self.unsent_calls.push_back(routed);
+        }
     }
 
     /// Takes unsent calls for the next message.

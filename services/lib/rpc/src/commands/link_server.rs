@@ -2,13 +2,13 @@
 //! as they complete.
 
 use crate::ApiError;
-use crate::api::sessions::Sessions;
+use crate::api::sessions::{HintReaders, Sessions};
 use crate::wire::{Wire as _, decoding_error};
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::CommandOutcome;
-use frontdesk_core::ids::{ConversationId, Epoch};
+use frontdesk_core::ids::{AgentId, ConversationId, Epoch};
 use frontdesk_proto::convert::{
     decode_command_envelope, error_to_failure, trace_context_from_proto,
 };
@@ -112,12 +112,10 @@ fn start_calls(
                 Ok(done.boxed())
             }
             Some(Hint(hint)) => {
-                if let Some(conversation) = parse_conversation_id(&hint.conversation_id) {
-                    sessions.send_hint_to_gateways(
-                        conversation,
-                        hint.staff_only,
-                        hint.encoded_frame,
-                    );
+                if let Some(conversation) = parse_conversation_id(&hint.conversation_id)
+                    && let Some(readers) = parse_hint_readers(&hint.sender_agent_id)
+                {
+                    sessions.send_hint_to_gateways(conversation, readers, hint.encoded_frame);
                 }
                 continue;
             }
@@ -189,6 +187,13 @@ fn start_attach(
 
 fn error_to_answer(call_number: u64, error: &ApiError) -> OwnerReply {
     OwnerReply { call_number, reply: Some(owner_reply::Reply::Failure(error_to_failure(error))) }
+}
+
+fn parse_hint_readers(sender_agent_id: &[u8]) -> Option<HintReaders> {
+    if sender_agent_id.is_empty() {
+        return Some(HintReaders::Everyone);
+    }
+    Uuid::from_slice(sender_agent_id).ok().map(AgentId::from_uuid).map(HintReaders::ColleaguesOf)
 }
 
 fn parse_conversation_id(bytes: &[u8]) -> Option<ConversationId> {

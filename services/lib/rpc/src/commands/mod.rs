@@ -17,6 +17,7 @@ pub(crate) use link_server::accept_link;
 use crate::api::command_reply::CommandReplyFuture;
 use crate::api::sessions::{
     ConversationOwner, EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
+    HintReaders,
 };
 use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, send_protobuf_call};
 use crate::wire::{Wire as _, decoding_error};
@@ -25,7 +26,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::CommandEnvelope;
+use frontdesk_core::conversation::{Command, CommandEnvelope};
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_proto::convert::encode_command_envelope;
 use frontdesk_proto::internal::{GatewayDetachRequest, OwnerHint, ReadEventPageRequest};
@@ -86,7 +87,10 @@ impl RemoteSessions {
         let request = LinkRequest::Command(encode_command_envelope(envelope), answer);
         let give_up_at = Instant::now() + MAX_OWNER_WAIT;
         let shard = ShardId::of_conversation(envelope.conversation);
-        self.shard_queues.send_or_queue_call(shard, QueuedCall { request, trace, give_up_at });
+        let is_urgent =
+            !matches!(envelope.command, Command::Typing { .. } | Command::MarkRead { .. });
+        let call = QueuedCall { request, trace, give_up_at, is_urgent };
+        self.shard_queues.send_or_queue_call(shard, call);
         CommandReplyFuture::from_channel(answered)
     }
 }
@@ -148,11 +152,15 @@ impl ConversationOwner for RemoteSessions {
     fn send_hint_to_gateways(
         &self,
         conversation: ConversationId,
-        staff_only: bool,
+        readers: HintReaders,
         encoded_frame: Bytes,
     ) {
         let conversation_id = Bytes::copy_from_slice(conversation.as_bytes());
-        let request = LinkRequest::Hint(OwnerHint { conversation_id, staff_only, encoded_frame });
+        let sender_agent_id = readers
+            .excluded_agent()
+            .map_or_else(Bytes::new, |agent| Bytes::copy_from_slice(agent.as_uuid().as_bytes()));
+        let request =
+            LinkRequest::Hint(OwnerHint { conversation_id, sender_agent_id, encoded_frame });
         let call = QueuedCall::new(request, Instant::now() + MAX_HINT_WAIT);
         self.shard_queues.send_or_queue_call(ShardId::of_conversation(conversation), call);
     }

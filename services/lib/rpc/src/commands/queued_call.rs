@@ -36,12 +36,15 @@ pub(super) struct QueuedCall {
     pub(super) trace: Option<Box<TraceContext>>,
     /// The call is not sent again after this time.
     pub(super) give_up_at: Instant,
+    /// Otherwise a busy link lets the call wait for an urgent one.
+    pub(super) is_urgent: bool,
 }
 
 impl QueuedCall {
     /// Creates a call that is not part of a recorded trace.
     pub(super) fn new(request: LinkRequest, give_up_at: Instant) -> Self {
-        Self { request, trace: None, give_up_at }
+        let is_urgent = matches!(request, LinkRequest::Command(..) | LinkRequest::Attach(..));
+        Self { request, trace: None, give_up_at, is_urgent }
     }
 
     /// Converts the request to its Protobuf form.

@@ -5,8 +5,8 @@ use crate::api::command_reply::CommandReplyFuture;
 use crate::api::sessions::{
     ConversationFilter, ConversationOwner, ConversationPageStart, ConversationSummaryPage,
     EventPage, EventPageEntry, EventPageQuery, FollowedEvent, FollowedEventPage,
-    GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions, StatisticsRecordPage,
-    TimerPage,
+    GatewayAttachReply, GatewayAttachRequest, HintReaders, ScannedEventPage, Sessions,
+    StatisticsRecordPage, TimerPage,
 };
 use crate::call_meters;
 use crate::calls::{CallRoute, CallTarget, finish_timer};
@@ -248,8 +248,13 @@ impl ConversationOwner for WithDeadlines<dyn Sessions> {
         call_meters!("Sessions.read_event_page").measure_call(call).await
     }
 
-    fn send_hint_to_gateways(&self, conversation: ConversationId, staff_only: bool, frame: Bytes) {
-        let send = || self.0.send_hint_to_gateways(conversation, staff_only, frame);
+    fn send_hint_to_gateways(
+        &self,
+        conversation: ConversationId,
+        readers: HintReaders,
+        frame: Bytes,
+    ) {
+        let send = || self.0.send_hint_to_gateways(conversation, readers, frame);
         let ((), timer) = call_meters!("Sessions.send_hint_to_gateways").measure_sending(send);
         finish_timer(timer, &Ok(()));
     }
