@@ -4,10 +4,11 @@
 //! titles, headings, sections, examples and sorted questions. Articles for the staff have a matcher
 //! of their own, so that they never reach a customer.
 //!
-//! This role stores nothing, so it must notice changes itself. Each question asks `desk` for the
-//! revision of the passages, and so does a job once a minute. After a change or a restart the
-//! process fits the index again, one site at a time on a blocking thread. Above 3,000 passages that
-//! takes seconds, and the previous index answers meanwhile, so callers read each found article
+//! This role stores nothing, so it must notice changes itself. Each question checks the revision of
+//! the passages, and so does a job once a minute. In a cluster that costs no RPC, because the
+//! desk's client keeps the revision until the change feed outdates it. After a change or a restart
+//! the process fits the index again, one site at a time on a blocking thread. Above 3,000 passages
+//! that takes seconds, and the previous index answers meanwhile, so callers read each found article
 //! again.
 //!
 //! Embedding is slower still, so a job does it in the background, and letters stand in for missing

@@ -6,6 +6,7 @@ use frontdesk_core::language::Language;
 use frontdesk_desk_core::articles::Article;
 use frontdesk_desk_store::desk::{DeskStoreError, Row, Statement, StoreResult, as_json, as_list};
 use frontdesk_desk_store::sql;
+use frontdesk_runtime::changes::ChangeTopic;
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
@@ -25,6 +26,7 @@ pub(crate) fn raise_revisions(site: &SiteId, changed_articles: u32) -> Statement
         site,
         changed_articles
     )
+    .changing(site, ChangeTopic::Articles)
 }
 
 impl DeskStore {

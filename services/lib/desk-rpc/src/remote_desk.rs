@@ -1,7 +1,7 @@
 //! A client for the desk, which any node of the role can answer.
 //!
-//! Sites and accounts are cached until they change, because chats need them all the time. While no
-//! desk answers, outdated ones are used, so that chats continue.
+//! Sites, accounts and the revision of the articles are cached until they change, because chats
+//! need them all the time. While no desk answers, outdated ones are used, so that chats continue.
 
 use crate::api_keys::ApiKeyWithAccount;
 use crate::desk::{Desk, ToDesk};
@@ -10,7 +10,7 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_rpc::calls::{CallRoute, CallSender as _, JsonCallSender, RpcMethod, decode_json};
 use frontdesk_rpc::{ApiError, ClusterClient};
-use frontdesk_runtime::changes::ChangeTopic::{Accounts, Settings, SignIns};
+use frontdesk_runtime::changes::ChangeTopic::{Accounts, Articles, Settings, SignIns};
 use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, FeedRevision, HasChangeFeed, Spread};
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared, WeakShared};
@@ -24,6 +24,8 @@ use std::time::Duration;
 
 const SITE_CALLS: [&str; 3] = ["find_site_config", "find_site_by_widget_key", "list_site_configs"];
 const ACCOUNT_CALLS: [&str; 2] = ["find_agent_account", "list_token_revocations"];
+/// The desk reads this answer from its database, so it need not catch up with the change log first.
+const PASSAGES_REVISION_CALL: &str = "find_passages_revision";
 const API_KEY_CALL: &str = "find_api_key";
 /// The desk also checks a key's expiry, and records its use.
 const MAX_API_KEY_AGE: Duration = Duration::from_secs(5);
@@ -50,7 +52,7 @@ impl RunningFetches {
         key: DeskCallKey,
         fetch: AnswerFetch,
     ) -> Shared<AnswerFetch> {
-        let key = (key, feed.last_change(None, &[Settings, Accounts, SignIns]));
+        let key = (key, feed.last_change(None, &[Settings, Accounts, SignIns, Articles]));
         let mut running = self.0.lock();
         running.retain(|_, weak| weak.upgrade().is_some_and(|shared| shared.peek().is_none()));
         if let Some(shared) = running.get(&key).and_then(WeakShared::upgrade) {
@@ -70,6 +72,7 @@ pub struct RemoteDesk {
     sites: DeskAnswerCache,
     accounts: DeskAnswerCache,
     api_keys: DeskAnswerCache,
+    passage_revisions: DeskAnswerCache,
     fetches: RunningFetches,
 }
 
@@ -86,7 +89,10 @@ impl RemoteDesk {
         let accounts = ChangeCache::new(&feed, &[Accounts, SignIns], MAX_CACHED);
         let api_keys =
             ChangeCache::with_max_age(&feed, &[Settings, Accounts], MAX_CACHED, MAX_API_KEY_AGE);
-        Self { cluster, feed, sites, accounts, api_keys, fetches: RunningFetches::default() }
+        // The deletion of a site is a change of its settings.
+        let passage_revisions = ChangeCache::new(&feed, &[Articles, Settings], MAX_CACHED);
+        let fetches = RunningFetches::default();
+        Self { cluster, feed, sites, accounts, api_keys, passage_revisions, fetches }
     }
 
     fn cache_of_call(&self, name: &str) -> Option<&DeskAnswerCache> {
@@ -94,6 +100,7 @@ impl RemoteDesk {
             name if SITE_CALLS.contains(&name) => Some(&self.sites),
             name if ACCOUNT_CALLS.contains(&name) => Some(&self.accounts),
             API_KEY_CALL => Some(&self.api_keys),
+            PASSAGES_REVISION_CALL => Some(&self.passage_revisions),
             _ => None,
         }
     }

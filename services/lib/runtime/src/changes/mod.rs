@@ -55,6 +55,8 @@ pub enum ChangeTopic {
     /// Data that gateways push to open workspaces, and that no courier sends them: team rooms,
     /// saved views, and the companies in lists.
     Workspaces,
+    /// Articles and sorted questions, from which the assistant builds its index.
+    Articles,
     /// A topic of a newer binary, which nothing in this one reads.
     #[serde(other)]
     Unknown,
