@@ -16,6 +16,11 @@ use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::outbound::OutboundClient;
 use frontdesk_runtime::tasks::spawn_blocking;
 use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// After this time the assistant offers articles, as on a site without a threshold.
+const THRESHOLD_DEADLINE: Duration = Duration::from_secs(2);
 
 pub struct AssistantService {
     models: Models,
@@ -83,6 +88,18 @@ impl Assistant for AssistantService {
         questions: Vec<String>,
     ) -> Result<Vec<Vec<ArticleMatch>>, ApiError> {
         self.matchers.match_questions(site, questions).await
+    }
+
+    async fn match_with_threshold(
+        &self,
+        site: &SiteId,
+        questions: Vec<String>,
+        wanted_percent: u8,
+    ) -> Result<(Vec<Vec<ArticleMatch>>, Option<ArticleMatch>), ApiError> {
+        let matches = self.matchers.match_questions(site, questions).await?;
+        let accuracy = timeout(THRESHOLD_DEADLINE, self.measure_accuracy(site, wanted_percent));
+        let threshold = accuracy.await.ok().and_then(|accuracy| accuracy.ok()?.threshold);
+        Ok((matches, threshold))
     }
 
     async fn find_sections(

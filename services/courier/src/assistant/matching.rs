@@ -6,13 +6,9 @@ use frontdesk_desk_core::article_matcher::MAX_MATCHED_QUESTIONS;
 use frontdesk_desk_core::assistant::MatchedTexts;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::assistant::Assistant;
-use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_rpc::ApiError;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
-
-/// After this time the assistant offers articles, as on a site without a threshold.
-const THRESHOLD_DEADLINE: Duration = Duration::from_secs(2);
 
 /// Belongs to one site.
 pub(super) struct SharedMatching {
@@ -51,15 +47,15 @@ impl SharedMatching {
         site: &SiteConfig,
         texts: Vec<Vec<String>>,
     ) -> Result<Arc<MatchedTexts>, ApiError> {
+        let precision = site.rules.assistant.precision;
         let mut by_text = BTreeMap::new();
+        let mut threshold = None;
         for chunk in texts.concat().chunks(MAX_MATCHED_QUESTIONS) {
-            let matches = self.assistant.match_questions(&site.id, chunk.to_vec()).await?;
+            let (matches, latest_threshold) =
+                self.assistant.match_with_threshold(&site.id, chunk.to_vec(), precision).await?;
             by_text.extend(chunk.iter().cloned().zip(matches));
+            threshold = latest_threshold;
         }
-
-        let accuracy = self.assistant.measure_accuracy(&site.id, site.rules.assistant.precision);
-        let accuracy = with_deadline(THRESHOLD_DEADLINE, "assistant", accuracy).await;
-        let threshold = accuracy.ok().and_then(|accuracy| accuracy.threshold);
         Ok(Arc::new(MatchedTexts { by_text, threshold }))
     }
 }
@@ -75,22 +71,17 @@ mod tests {
 
     #[async_trait::async_trait]
     impl Assistant for PairMatcher {
-        async fn match_questions(
+        async fn match_with_threshold(
             &self,
             _: &SiteId,
             questions: Vec<String>,
-        ) -> Result<Vec<Vec<ArticleMatch>>, ApiError> {
+            _: u8,
+        ) -> Result<(Vec<Vec<ArticleMatch>>, Option<ArticleMatch>), ApiError> {
             assert_eq!(questions, ["unknown", "known"]);
             let article = ArticleId::from_uuid(uuid::Uuid::nil());
-            Ok(vec![
-                vec![],
-                vec![ArticleMatch {
-                    article,
-                    section: Default::default(),
-                    confidence: 0.9,
-                    uses_embeddings: false,
-                }],
-            ])
+            let section = Default::default();
+            let found = ArticleMatch { article, section, confidence: 0.9, uses_embeddings: false };
+            Ok((vec![vec![], vec![found]], None))
         }
     }
 

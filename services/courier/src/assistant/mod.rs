@@ -80,12 +80,25 @@ impl Subscriber for AssistantSubscriber {
             return BatchOutcome::done(batch);
         }
 
-        // The batch may lack the last reply, and the shop or the model must not be called again.
-        let summary = &match self.context.find_summary(batch.summary.id).await {
-            Ok(Some(summary)) => summary,
-            other => return BatchOutcome::done_or_retried(batch, other.map(drop)),
+        // The batch may lack a model or a secret that is a second old.
+        let latest = self.context.desk.find_site_config(&batch.site.id);
+        let site = &latest.await.ok().flatten().unwrap_or_else(|| batch.site.clone());
+
+        // The batch may also lack the last reply, and the shop or the model must not be called
+        // again. A turn without either only reads, and the conversation ignores its repeat.
+        let may_call_outside = site.models.chat.is_some()
+            || !site.actions.is_empty()
+            || batch.summary.confirmed_action().is_some();
+        let summary = if may_call_outside {
+            match self.context.find_summary(batch.summary.id).await {
+                Ok(Some(summary)) => Arc::new(summary),
+                other => return BatchOutcome::done_or_retried(batch, other.map(drop)),
+            }
+        } else {
+            batch.summary.clone()
         };
-        let site = &batch.site;
+        let summary = &*summary;
+
         if let Some(pending) = summary.confirmed_action() {
             let runner =
                 ActionRunner { context: &self.context, sender: &self.sender, site, summary };
@@ -98,9 +111,6 @@ impl Subscriber for AssistantSubscriber {
             return BatchOutcome::done(batch);
         };
 
-        // The batch may lack a model or a secret that is a second old.
-        let latest = self.context.desk.find_site_config(&site.id);
-        let site = &latest.await.ok().flatten().unwrap_or_else(|| site.clone());
         let Self { context, sender, matching } = self;
         let work = LiveTurn { context, sender, matching, site, summary };
         let reply = work.compose_reply(turn, &batch.events);

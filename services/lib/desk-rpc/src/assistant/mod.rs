@@ -36,6 +36,14 @@ role_calls! {
         async fn match_questions(&site: SiteId, questions: Vec<String>) -> Vec<Vec<ArticleMatch>>
             => any_assistant_route();
 
+        /// The answer of `match_questions`, and the threshold of `measure_accuracy`. A customer
+        /// waits for it, so the threshold is left out while it is being measured.
+        async fn match_with_threshold(
+            &site: SiteId,
+            questions: Vec<String>,
+            wanted_percent: u8,
+        ) -> (Vec<Vec<ArticleMatch>>, Option<ArticleMatch>) => any_assistant_route();
+
         /// The best sections of ten public articles, and up to two articles for staff.
         async fn find_sections(&site: SiteId, question: String, language_tag: String) -> FoundSections
             => any_assistant_route();
