@@ -2,7 +2,7 @@
 
 use crate::CourierContext;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{AgentId, ConversationId, Seq};
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::principal::{Audience, ParticipantKind, Principal};
 use frontdesk_desk_core::search::{
@@ -47,15 +47,12 @@ pub(super) struct HitReader<'r> {
 }
 
 impl<'r> HitReader<'r> {
-    pub(super) async fn for_reader(
+    pub(super) fn new(
         context: &'r CourierContext,
         reader: &'r Principal,
-    ) -> Result<Self, ApiError> {
-        let site = context.desk.find_site_config(&reader.site).await?;
-        let account =
-            context.desk.find_agent_account(&reader.site, AgentId::from_uuid(reader.id)).await?;
-        let (site, account) = site.zip(account).ok_or(ApiError::NotFound("account".into()))?;
-        Ok(Self { context, reader, queues: ReadableQueues::of_account(&site, &account) })
+        queues: ReadableQueues,
+    ) -> Self {
+        Self { context, reader, queues }
     }
 
     /// Gives each visitor the name of their record, unless it may be hidden from the reader.

@@ -6,9 +6,11 @@ use super::agents::AgentAccount;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, QueueId};
 use frontdesk_core::principal::{Principal, UserRole};
+use serde::{Deserialize, Serialize};
 
 /// The queues in which a reader may look up conversations of others.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum ReadableQueues {
     #[default]
     All,

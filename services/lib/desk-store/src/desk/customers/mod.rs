@@ -80,6 +80,10 @@ impl DeskDatabase {
         site: &SiteId,
         visitors: &[VisitorId],
     ) -> StoreResult<BTreeMap<VisitorId, CustomerRecord>> {
+        if visitors.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+
         // If PostgreSQL saw the length of the list, it would make a new plan for each call.
         let select = sql!(
             "SELECT visitor, (SELECT details FROM customers WHERE site = $1 AND id = customer)
