@@ -32,6 +32,10 @@ use tokio::time::{Instant, timeout};
 /// also sees an erasure or a new secret.
 const TURN_DURATION: Duration = Duration::from_secs(1);
 
+/// Each request shows the customer's current record, so a copy cannot serve. A busy site instead
+/// reads the records for all its waiting conversations together, at this interval.
+const CUSTOMER_READ_INTERVAL: Duration = Duration::from_millis(100);
+
 /// The events of one call share one read of their customer.
 type CustomerOfCall = OnceCell<Option<CustomerRecord>>;
 
@@ -67,7 +71,7 @@ impl WebhookSubscriber {
         let starts_at = webhook.secrets.oldest_created_at()?;
         let pacer = Mutex::default();
         let receiver_recovered = Notify::new();
-        let customer_reads = CallGroup::new();
+        let customer_reads = CallGroup::with_interval(CUSTOMER_READ_INTERVAL);
         Some(Self {
             webhook,
             context,
