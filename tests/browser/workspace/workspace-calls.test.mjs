@@ -113,13 +113,13 @@ test("the inbox sends the requests of a simulated agent", async (t) => {
   await page.getByRole("link", { name: "Unassigned 3" }).waitFor();
   await expectStep(SIMULATED_STEPS["see a change"]);
 
-  // A tab reads the record a second time only in a chat's first seconds. A later clock ends that race.
-  await page.evaluate(() => (window.clockErrorMs = 10_000));
+  // A tab keeps the record that it has read after the chat's start. Its estimate of the server's time may lag.
+  await page.evaluate(() => (window.clockErrorMs = 500));
   const accepting = SIMULATED_STEPS["accept a chat"];
   for (const name of ["Di", "Eve"]) {
     await fixture.startChat(t, name, `From ${name}`);
     await acceptOffer(agent, `From ${name}`);
-    await expectStep({ ...accepting, calls: new Set(accepting.calls) });
+    await expectStep(accepting);
   }
 
   await findChatRow(page, "From Di").click();

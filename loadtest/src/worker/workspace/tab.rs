@@ -134,12 +134,12 @@ impl SimulatedTab {
         }
     }
 
-    /// The agent has accepted a chat. The customer's record and history show beside it.
+    /// The agent has accepted a chat. The customer's history shows beside it, and so does the
+    /// record that the tab has read for the offer.
     pub(super) fn open_new_chat(&mut self, assigned: &v1::Event, cursor: v1::Cursor) {
         self.chats.add_chat(assigned);
         self.output.frames.push(Request::Subscribe(v1::Subscribe { cursor: Some(cursor) }));
         if let Some(customer) = self.chats.shown_customer() {
-            self.output.calls.push(TabCall::GetCustomer(customer.clone()));
             self.output.calls.push(TabCall::SearchConversations(customer));
         }
     }

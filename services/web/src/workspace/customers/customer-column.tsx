@@ -54,7 +54,7 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
       event.joinCodeUsed ??
       event.verificationChanged,
   );
-  const { customer, error, isMissing, reload } = useCustomer(id, told?.at);
+  const { customer, error, isMissing, reload } = useCustomer(id, told?.at, Boolean(told?.started));
   return (
     <>
       <a class="pane-header" href={routeHref(["customers", id])} data-tooltip={t("openPage")}>

@@ -18,8 +18,12 @@ const recordReads = new WeakMap<Customer, { welcome: Welcome | undefined; atMs: 
 /** The server copies what a customer tells into the record within this time. */
 const RECORD_DELAY_MS = 2_000;
 
-/** `id` is that of the record, or of one of its visitors. `toldAt` is when they last gave details. */
-export function useCustomer(id: string | undefined, toldAt = "") {
+/**
+ * `id` is that of the record, or of one of its visitors. `toldAt` is when they last gave details.
+ * `isToldByStart` says that these came with the start of a conversation. The server copies those of
+ * a live chat before it answers a read, so a read for the offer has them already.
+ */
+export function useCustomer(id: string | undefined, toldAt = "", isToldByStart = false) {
   const store = useWorkspace();
   const [failure, setFailure] = useState<{ id: string; error: unknown }>();
   const reload = () => {
@@ -30,11 +34,12 @@ export function useCustomer(id: string | undefined, toldAt = "") {
     );
   };
   const mayBeBehind = () => store.serverTimeMs() - Date.parse(toldAt) < 2 * RECORD_DELAY_MS;
+  const copiedAtMs = toldAt ? Date.parse(toldAt) + (isToldByStart ? 0 : RECORD_DELAY_MS) : 0;
   useEffect(() => {
-    if (!canKeepRecord(store, id, mayBeBehind() ? "" : toldAt)) reload();
+    if (!canKeepRecord(store, id, mayBeBehind() ? 0 : copiedAtMs)) reload();
   }, [id, store.welcome]);
   useEffect(() => {
-    const reloadIfBehind = () => canKeepRecord(store, id, toldAt) || reload();
+    const reloadIfBehind = () => canKeepRecord(store, id, copiedAtMs) || reload();
     const timer = mayBeBehind() ? setTimeout(reloadIfBehind, RECORD_DELAY_MS) : undefined;
     return () => clearTimeout(timer);
   }, [id, toldAt]);
@@ -52,12 +57,12 @@ export function findShownLiveChat({ chats }: StaffStore, visitorId = ""): StaffC
   return isOwnLiveChat && chat.visitor.id === visitorId ? chat : undefined;
 }
 
-function canKeepRecord(store: StaffStore, id: string | undefined, toldAt: string): boolean {
+function canKeepRecord(store: StaffStore, id: string | undefined, copiedAtMs: number): boolean {
   const chat = findShownLiveChat(store, id);
   const cached = customerCache.get(id);
   const read = cached && recordReads.get(cached);
   if (!chat || !read || read.welcome !== store.welcome) return false;
-  return read.atMs >= (toldAt ? Date.parse(toldAt) + RECORD_DELAY_MS : 0);
+  return read.atMs >= copiedAtMs;
 }
 
 /** No frame announces a colleague's edit. Another name in a list shows that the record is old. */

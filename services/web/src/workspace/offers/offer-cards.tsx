@@ -41,7 +41,7 @@ export function OfferCards() {
 
 function OfferCard({ offer, isFirst }: { offer: OfferPush; isFirst: boolean }) {
   const store = useWorkspace();
-  useCustomer(offer.visitor?.id, offer.waitingSince);
+  useCustomer(offer.visitor?.id);
   const name = useCustomerName(offer.visitor);
   const remainingSeconds = Math.ceil((Date.parse(offer.expiresAt) - store.serverTimeMs()) / 1000);
   const waitedMs = offer.waitingSince ? store.serverTimeMs() - Date.parse(offer.waitingSince) : 0;
