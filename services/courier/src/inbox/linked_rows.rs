@@ -6,7 +6,6 @@ use crate::CourierContext;
 use frontdesk_core::conversation::{ConversationSummary, LinkedSummaries};
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_core::inbox::InboxRow;
-use frontdesk_desk_store::desk::inbox_row_statements;
 use frontdesk_rpc::ApiError;
 
 /// Enough to link, assign, answer and resolve. Each change also causes another call.
@@ -60,8 +59,7 @@ pub(super) async fn write_linked_rows(
         if rows.is_empty() {
             return Ok(());
         }
-        let statements = inbox_row_statements(&summary.site, &rows, context.clock.now());
-        commit_and_publish_rows(context, &summary.site, statements, &rows, &[]).await?;
+        commit_and_publish_rows(context, &summary.site, &rows, &[]).await?;
 
         let current = context.load_linked(summary).await?;
         if current.has_same_rows_as(&linked) {

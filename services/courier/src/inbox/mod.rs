@@ -4,6 +4,8 @@
 mod linked_rows;
 mod publishing;
 mod split_addresses;
+#[cfg(test)]
+mod tests;
 
 use crate::CourierContext;
 use crate::follow::{
@@ -17,7 +19,6 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::inbox::InboxRow;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_core::work_alerts::next_alert_at;
-use frontdesk_desk_store::desk::inbox_row_statements;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::ConversationFilter;
@@ -28,9 +29,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 const SUBSCRIBER_NAME: &str = "inbox";
-const CONVERSATIONS_AT_ONCE: usize = 128;
-/// A busy site commits its lists only this often.
-const WRITE_INTERVAL: Duration = Duration::from_millis(150);
+/// They share one commit, so a rebuild writes at most about 1,000 rows a second.
+const CONVERSATIONS_AT_ONCE: usize = 256;
+/// A busy site commits its lists only this often. A change that follows another one of its chat may
+/// wait twice as long, and then 400 ms for a gateway's round. The sum must stay below a second.
+const WRITE_INTERVAL: Duration = Duration::from_millis(250);
 
 pub(crate) struct InboxJob(pub(crate) CourierContext);
 
@@ -116,8 +119,7 @@ impl InboxWriter {
         let summaries = Vec::from_iter(items.iter().map(|item| item.summary.clone()));
         let rows = Vec::from_iter(items.into_iter().map(|item| item.row));
 
-        let statements = inbox_row_statements(site, &rows, self.context.clock.now());
-        commit_and_publish_rows(&self.context, site, statements, &rows, &summaries).await
+        commit_and_publish_rows(&self.context, site, &rows, &summaries).await
     }
 }
 

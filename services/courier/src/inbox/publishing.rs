@@ -11,30 +11,28 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::inbox::{InboxRow, ListChanges, ListedPhase};
 use frontdesk_desk_rpc::desk_api::ListEntry;
 use frontdesk_desk_rpc::written_rows::{WrittenEntry, WrittenRows, is_recent_summary};
-use frontdesk_desk_store::desk::Statement;
+use frontdesk_desk_store::desk::InboxWrite;
 use frontdesk_proto::internal::{Delivery, DeliveryBatch, ListDelivery, delivery::Kind};
 use frontdesk_rpc::ApiError;
 use prost::Message as _;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// `statements` begin with those that write `rows`. Each of the `summaries` may spare the gateways
-/// a call.
+/// Each of the `summaries` may spare the gateways a call.
 ///
 /// After a failure or a crash the caller writes the rows again. Even if that changes nothing, it is
 /// published, and so shows the gateways that they have missed the first commit.
 pub(super) async fn commit_and_publish_rows(
     context: &CourierContext,
     site: &SiteId,
-    statements: Vec<Statement>,
     rows: &[InboxRow],
     summaries: &[Arc<ConversationSummary>],
 ) -> Result<(), ApiError> {
-    let write = context.store.commit_inbox_rows(statements).await?;
-    let changes = context.store.read_written_inbox_rows(site, write).await?;
+    let InboxWrite { changed_after, changes, has_replaced_inbox_row } =
+        context.store.write_inbox_rows(site, rows, context.clock.now()).await?;
     let entries = build_entries(context, site, &changes, summaries).await;
 
-    let written = WrittenRows { changed_after: write.changed_after, changes, entries };
+    let written = WrittenRows { changed_after, changes, entries };
     let json =
         serde_json::to_vec(&written).map_err(|error| ApiError::Internal(error.to_string()))?;
     let delivery =
@@ -43,7 +41,7 @@ pub(super) async fn commit_and_publish_rows(
 
     let is_in_inbox =
         |row: &InboxRow| matches!(row.phase, ListedPhase::Inbox | ListedPhase::Snoozed);
-    if write.has_replaced_inbox_row || rows.iter().any(is_in_inbox) {
+    if has_replaced_inbox_row || rows.iter().any(is_in_inbox) {
         // The lists must not depend on another courier, whose audit makes up for a lost notice.
         if let Err(error) = context.inbox_notices.notice_inbox_rows(site).await {
             tracing::debug!(%site, %error, "failed to wake the assignment, it reads rows later");

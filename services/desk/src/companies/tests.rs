@@ -11,7 +11,6 @@ use frontdesk_desk_core::customers::CustomerFacts;
 use frontdesk_desk_core::inbox::{InboxRow, ListIndex, ListTerm};
 use frontdesk_desk_core::statistics::{Dimension, StatisticsTable};
 use frontdesk_desk_store::conformance::desk::add_sites;
-use frontdesk_desk_store::desk::inbox_row_statements;
 use frontdesk_store::conformance::sample_data::site_id;
 use serde_json::{Value, from_value};
 use uuid::Uuid;
@@ -37,7 +36,7 @@ async fn only_a_verified_domain_makes_a_member(desk: &mut TestDeskStore) {
         let summary = chats.role.summary(chats.start_conversation(visitor, ""));
         rows.push(InboxRow::of_summary(&summary, Timestamp::ZERO));
     }
-    desk.transaction(inbox_row_statements(&site, &rows, Timestamp::ZERO)).await.unwrap();
+    desk.write_inbox_rows(&site, &rows, Timestamp::ZERO).await.unwrap();
 
     let id = CompanyId::from_uuid(Uuid::now_v7());
     let domains = vec!["acme.example".into()];

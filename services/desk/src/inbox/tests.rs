@@ -16,7 +16,6 @@ use frontdesk_desk_core::work_alerts::AlertKind;
 use frontdesk_desk_rpc::desk_api::ForwardedCall;
 use frontdesk_desk_rpc::list_requests::{alert_to_proto, parse_list_filter, sorting_from_proto};
 use frontdesk_desk_store::conformance::desk::{add_sites, sample_site};
-use frontdesk_desk_store::desk::inbox_row_statements;
 use frontdesk_fakes::test_principal;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
@@ -79,8 +78,7 @@ async fn add_summaries(desk: &TestDeskStore, count: u64) -> Vec<ConversationSumm
 async fn write_rows(desk: &TestDeskStore, summaries: &[ConversationSummary], now_ms: u64) {
     let rows: Vec<_> =
         summaries.iter().map(|one| InboxRow::of_summary(one, Timestamp::ZERO)).collect();
-    let statements = inbox_row_statements(&SITE.id, &rows, Timestamp::from_millis(now_ms));
-    desk.transaction(statements).await.unwrap();
+    desk.write_inbox_rows(&SITE.id, &rows, Timestamp::from_millis(now_ms)).await.unwrap();
 }
 
 async fn writes_form_a_chain_and_report_only_accepted_rows(desk: &mut TestDeskStore) {
@@ -93,9 +91,8 @@ async fn writes_form_a_chain_and_report_only_accepted_rows(desk: &mut TestDeskSt
 
     for (row, expected) in [(resolved, (1, false)), (outdated, (0, false)), (left_inbox, (1, true))]
     {
-        let statements = inbox_row_statements(&SITE.id, &[row], Timestamp::ZERO);
-        let write = desk.commit_inbox_rows(statements).await.unwrap();
-        let changes = desk.read_written_inbox_rows(&SITE.id, write).await.unwrap();
+        let write = desk.write_inbox_rows(&SITE.id, &[row], Timestamp::ZERO).await.unwrap();
+        let changes = &write.changes;
 
         assert_eq!((changes.rows.len(), write.has_replaced_inbox_row), expected);
         assert_eq!((write.changed_after, changes.changed_until), (clock, clock + 1));
@@ -113,8 +110,7 @@ async fn alert_keeps_its_time_and_reaches_the_responsible_people(desk: &mut Test
             overdue_targets,
             ..InboxRow::of_summary(one, now)
         });
-        let statements = inbox_row_statements(&SITE.id, &Vec::from_iter(rows), now);
-        desk.transaction(statements).await.unwrap();
+        desk.write_inbox_rows(&SITE.id, &Vec::from_iter(rows), now).await.unwrap();
     };
     let sales = ReadableQueues::Only(vec!["sales".parse().unwrap()]);
     let list = async |agent: AgentId, is_supervisor: bool| {
@@ -227,7 +223,7 @@ async fn shuffle_rows(desk: &TestDeskStore, summaries: &[ConversationSummary], r
         };
         rows.extend((draw("changes", 3) == 0).then_some(row));
     }
-    desk.transaction(inbox_row_statements(&SITE.id, &rows, Timestamp::ZERO)).await.unwrap();
+    desk.write_inbox_rows(&SITE.id, &rows, Timestamp::ZERO).await.unwrap();
 }
 
 /// Each for a supervisor, for an agent, and for agents who are limited to queues.

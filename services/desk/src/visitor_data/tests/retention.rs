@@ -2,7 +2,7 @@
 
 use super::*;
 use frontdesk_desk_core::inbox::InboxRow;
-use frontdesk_desk_store::desk::{Row, inbox_row_statements};
+use frontdesk_desk_store::desk::Row;
 use frontdesk_desk_store::sql;
 
 #[tokio::test]
@@ -159,7 +159,7 @@ async fn erased_conversation_is_deleted_after_a_week_and_stays_away() {
     let store_row = async |summary| {
         let now = sessions.clock.now();
         let rows = [InboxRow::of_summary(&summary, now)];
-        desk.store.transaction(inbox_row_statements(&demo_site_id(), &rows, now)).await.unwrap();
+        desk.store.write_inbox_rows(&demo_site_id(), &rows, now).await.unwrap();
     };
     sessions.clock.set(at_day(1));
     let id = sessions.start_conversation(visitor, "");

@@ -9,6 +9,7 @@ use super::value::{Row, as_name};
 use crate::sql;
 use async_trait::async_trait;
 use frontdesk_runtime::changes::{Change, ChangeFeed, ChangeVersion};
+use frontdesk_store::dialect::Dialect;
 use frontdesk_store::migrations::Schema;
 use futures::future::BoxFuture;
 use std::collections::BTreeSet;
@@ -20,7 +21,10 @@ pub(super) const MAX_LOGGED_CHANGES: u32 = 1_000;
 /// The part that differs between the two databases.
 #[async_trait]
 pub(crate) trait DeskDriver: SearchIndexStore + 'static {
-    /// Runs the statements in order, all or none. Returns the outcome of the first.
+    fn dialect(&self) -> Dialect;
+
+    /// Runs the statements in order, all or none. Returns the outcome of the one that is marked as
+    /// `answering`, or else that of the first.
     async fn run_statements(&self, statements: Vec<Statement>) -> StoreResult<StatementOutcome>;
 
     /// Removes earlier versions of rows from the files that this process controls.

@@ -60,7 +60,7 @@ pub use feature_tables::{
 };
 pub use frontdesk_store::dialect::SqlText;
 pub use frontdesk_store::migrations::{Migration, MigrationError, Schema};
-pub use inbox::{INDEXED_ROW_COLUMNS, InboxWrite, inbox_row_statements, read_indexed_row};
+pub use inbox::{INDEXED_ROW_COLUMNS, InboxWrite, read_indexed_row};
 pub use keyring::{
     EncryptionKeyState, EncryptionKeyring, REVOKED_KEY_MARK, StoredEncryptionKey, encryption_key_id,
 };

@@ -33,6 +33,7 @@ pub struct Statement {
     pub(crate) taken_object: &'static str,
     missing_object: Option<&'static str>,
     pub(crate) is_long_read: bool,
+    pub(crate) is_answer: bool,
     pub(super) changed_topic: Option<(SiteId, ChangeTopic)>,
 }
 
@@ -51,6 +52,7 @@ impl Statement {
             taken_object: "key",
             missing_object: None,
             is_long_read: false,
+            is_answer: false,
             changed_topic: None,
         }
     }
@@ -74,6 +76,11 @@ impl Statement {
     /// Runs a query that may read many rows on a separate connection, so it delays no other call.
     pub fn long_read(self) -> Self {
         Self { is_long_read: true, ..self }
+    }
+
+    /// Makes its transaction return the rows of this statement, instead of those of the first.
+    pub(super) fn answering(self) -> Self {
+        Self { is_answer: true, ..self }
     }
 
     pub(crate) fn check_outcome(&self, outcome: StatementOutcome) -> StoreResult<StatementOutcome> {

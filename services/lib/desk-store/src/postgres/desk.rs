@@ -10,6 +10,7 @@ use crate::desk::{
 use async_trait::async_trait;
 use bytes::BytesMut;
 use frontdesk_runtime::{FairTurns, TurnLimits, tasks};
+use frontdesk_store::dialect::Dialect;
 use frontdesk_store::pool_meter::PoolMeter;
 use frontdesk_store::postgres::connection_pool::PostgresConnection;
 use frontdesk_store::postgres::error::StatementError;
@@ -96,6 +97,10 @@ impl PostgresDesk {
 
 #[async_trait]
 impl DeskDriver for PostgresDesk {
+    fn dialect(&self) -> Dialect {
+        Dialect::Postgres
+    }
+
     async fn run_statements(&self, statements: Vec<Statement>) -> StoreResult<StatementOutcome> {
         let [statement] = statements.as_slice() else {
             return self.run_transaction(&statements).await;
@@ -116,12 +121,14 @@ async fn run_in_order(
     connection: &PostgresConnection,
     statements: &[Statement],
 ) -> StoreResult<StatementOutcome> {
-    let mut first_outcome = None;
+    let mut answered: Option<StatementOutcome> = None;
     for statement in statements {
         let outcome = statement.check_outcome(run_statement(connection, statement).await?)?;
-        first_outcome.get_or_insert(outcome);
+        if answered.is_none() || statement.is_answer {
+            answered = Some(outcome);
+        }
     }
-    Ok(first_outcome.unwrap_or_default())
+    Ok(answered.unwrap_or_default())
 }
 
 async fn run_statement(

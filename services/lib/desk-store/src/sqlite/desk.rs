@@ -9,6 +9,7 @@ use crate::desk::{
 };
 use async_trait::async_trait;
 use frontdesk_runtime::{FairTurns, TurnLimits};
+use frontdesk_store::dialect::Dialect;
 use frontdesk_store::sqlite::database_file::{
     DatabaseFormat, open_reader_connection, open_writer_connection, retry_wal_truncation,
     truncate_wal,
@@ -78,6 +79,10 @@ impl SqliteDesk {
 
 #[async_trait]
 impl DeskDriver for SqliteDesk {
+    fn dialect(&self) -> Dialect {
+        Dialect::Sqlite
+    }
+
     async fn run_statements(&self, statements: Vec<Statement>) -> StoreResult<StatementOutcome> {
         let is_long_read = statements.iter().all(|statement| statement.is_long_read);
         let (threads, turns) = match is_long_read {
@@ -112,12 +117,13 @@ fn run_transaction(
     statements: &[Statement],
 ) -> rusqlite::Result<StoreResult<StatementOutcome>> {
     let transaction = connection.transaction()?;
-    let mut first_outcome = None;
+    let mut answered: Option<StatementOutcome> = None;
     for statement in statements {
         match measure_statement(&transaction, statement)?
             .and_then(|outcome| statement.check_outcome(outcome))
         {
-            Ok(outcome) => first_outcome = first_outcome.or(Some(outcome)),
+            Ok(outcome) if answered.is_none() || statement.is_answer => answered = Some(outcome),
+            Ok(_) => {}
             rejection => return Ok(rejection),
         }
     }
@@ -127,7 +133,7 @@ fn run_transaction(
     } else {
         transaction.commit()?;
     }
-    Ok(Ok(first_outcome.unwrap_or_default()))
+    Ok(Ok(answered.unwrap_or_default()))
 }
 
 /// Runs a statement, and turns a violated key into a rejection.
