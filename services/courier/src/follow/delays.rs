@@ -10,6 +10,10 @@
 //! | only plain messages | after `check_secs`, or so that 100 chats a second are written | after 8 s | the same |
 //!
 //! Above 1,000 plain messages a second, search waits as long as the lists do for them.
+//!
+//! A conversation that is not live comes at once. But among many live chats, several end in every
+//! second. Search and reports then leave them to the courier's round, so that they share one read
+//! of the journal and one write.
 
 use super::subscriber::Pace;
 use frontdesk_core::commit_log::{CommitKind, LogEntry};
@@ -19,6 +23,9 @@ const SHORT_DELAY: Millis = Millis::from_secs(8);
 const LONGEST_DELAY: Millis = Millis::from_mins(10);
 const REPORT_DELAY_PER_CHAT: Millis = Millis::new(250);
 const LIST_DELAY_PER_CHAT: Millis = Millis::new(10);
+/// With chats of ten minutes, about one of them then ends in every second.
+const MANY_LIVE_CHATS: u64 = 500;
+const DELAY_AMONG_MANY_CHATS: Millis = Millis::from_secs(1);
 /// Three times the rate of 5,000 agents.
 const FLOOD_MESSAGES_PER_SECOND: u64 = 1_000;
 /// A shorter period would take the bursts of a large team for a flood.
@@ -64,6 +71,11 @@ impl EventDelays {
         let list_delay = self.plain_message_delay.max(for_all_chats(LIST_DELAY_PER_CHAT));
 
         match (pace, kind) {
+            (Pace::ForSearch | Pace::WhenQuiet, CommitKind::Change)
+                if live_chats >= MANY_LIVE_CHATS =>
+            {
+                Some(DELAY_AMONG_MANY_CHATS)
+            }
             (Pace::Prompt, _) | (_, CommitKind::Change) => Some(Millis::ZERO),
             (Pace::ForSearch, _) => Some(if self.is_flooded { list_delay } else { short_delay }),
             (Pace::WhenQuiet, _) => Some(short_delay.max(for_all_chats(REPORT_DELAY_PER_CHAT))),
@@ -108,5 +120,18 @@ mod tests {
         assert_eq!(delays_at(10, 1), [60, 8, 8]);
         assert_eq!(delays_at(12_000, 333), [120, 8, 600]);
         assert_eq!(delays_at(1_000, 20_000), [60, 60, 250]);
+    }
+
+    #[test]
+    fn end_of_a_chat_waits_only_for_search_and_reports_and_only_among_many_chats() {
+        let delays = EventDelays::new(Millis::from_secs(60));
+        let delays_among = |live_chats: u64| {
+            [Pace::Prompt, Pace::ForLists, Pace::ForSearch, Pace::WhenQuiet].map(|pace| {
+                delays.delay_of_commit(pace, CommitKind::Change, live_chats, false).unwrap().get()
+            })
+        };
+
+        assert_eq!(delays_among(100), [0, 0, 0, 0]);
+        assert_eq!(delays_among(4_000), [0, 0, 1_000, 1_000]);
     }
 }

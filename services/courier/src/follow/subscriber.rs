@@ -78,8 +78,8 @@ pub(crate) enum Pace {
     ForLists,
     /// Like `ForLists` in a conversation that may concern email, and like `OnChange` in the others.
     ForEmail,
-    /// At once unless the conversation is live. A live chat gathers its events for some seconds, and
-    /// under a flood of messages as long as for the lists.
+    /// At once unless the conversation is live, or after a second among many live chats. A live
+    /// chat gathers its events for some seconds, and under a flood as long as for the lists.
     ForSearch,
     /// Like `ForSearch`, but among many live chats each waits for minutes, or until its resolve.
     WhenQuiet,

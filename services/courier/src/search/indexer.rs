@@ -13,43 +13,72 @@ use frontdesk_desk_core::search::{EntryTerms, IndexEntry, MAX_WORD_TERMS, Term};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::ApiError;
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
 
 const SUBSCRIBER_NAME: &str = "search";
 /// They share one commit.
 const CONVERSATIONS_AT_ONCE: usize = 128;
 /// A busy site always has a few conversations that wait for their turn.
 const MAX_PENDING_WHILE_COMPLETE: u32 = 100;
+/// A check costs three statements, and a large team searches several times a second.
+const CHECK_LIFETIME: Duration = Duration::from_secs(1);
 
 pub(super) struct SearchIndexer {
     context: CourierContext,
     /// Belongs to one site, so each site has an indexer of its own.
     group: CallGroup<IndexEntry>,
     term_reads: CallGroup<ConversationId, Arc<BTreeMap<ConversationId, Vec<Term>>>>,
+    /// The sites whose index was complete lately, with the time of that check.
+    complete_sites: Mutex<BTreeMap<SiteId, Instant>>,
 }
 
 impl SearchIndexer {
     pub(super) fn new(context: &CourierContext) -> Self {
-        Self { context: context.clone(), group: CallGroup::new(), term_reads: CallGroup::new() }
+        Self {
+            context: context.clone(),
+            group: CallGroup::new(),
+            term_reads: CallGroup::new(),
+            complete_sites: Mutex::default(),
+        }
     }
 
     /// Existing entries stay until they are replaced, so searches keep working.
     pub(super) async fn begin_rebuild(&self, site: &SiteId) -> Result<(), ApiError> {
         self.context.cursors.replay_from(site, SUBSCRIBER_NAME, Timestamp::ZERO).await?;
+        self.complete_sites.lock().remove(site);
         let index = self.context.store.search_index();
         Ok(index.mark_site_as_indexed(site).await?)
     }
 
     pub(super) async fn is_index_incomplete(&self, site: &SiteId) -> Result<bool, ApiError> {
+        if self.was_complete_lately(site) {
+            return Ok(false);
+        }
+
+        let checked_at = Instant::now();
         match self.rebuild_if_lost(site).await {
             // The courier does not follow a new site yet.
             Err(ApiError::NotFound(_)) => return Ok(true),
             result => result?,
         }
         let cursors = &self.context.cursors;
-        Ok(!cursors.has_caught_up(site, SUBSCRIBER_NAME).await?
-            || cursors.has_backlog(site, SUBSCRIBER_NAME, MAX_PENDING_WHILE_COMPLETE).await?)
+        let is_incomplete = !cursors.has_caught_up(site, SUBSCRIBER_NAME).await?
+            || cursors.has_backlog(site, SUBSCRIBER_NAME, MAX_PENDING_WHILE_COMPLETE).await?;
+
+        if !is_incomplete {
+            self.complete_sites.lock().insert(site.clone(), checked_at);
+        }
+        Ok(is_incomplete)
+    }
+
+    fn was_complete_lately(&self, site: &SiteId) -> bool {
+        let mut sites = self.complete_sites.lock();
+        sites.retain(|_, checked_at| checked_at.elapsed() < CHECK_LIFETIME);
+        sites.contains_key(site)
     }
 
     /// The cursors may outlive the index, for example in a restored backup.
