@@ -12,6 +12,7 @@ lint:
     RPC_REQUEST_STANDARD_NAME:
       - frontdesk/v1/chat.proto
       - frontdesk/internal/v1/queueing.proto
+      - frontdesk/internal/v1/raft.proto
       - frontdesk/internal/v1/routing.proto
       - frontdesk/internal/v1/sessions.proto
   ignore: [google]

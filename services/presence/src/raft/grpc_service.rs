@@ -1,10 +1,15 @@
 //! Receives the requests of voters in other processes.
 
-use super::{GroupError, PresenceGroup, VoterRequest, VoterRequestKind, raft_call_trace_labels};
+use super::{GroupError, PresenceGroup, VoterRequest, VoterRequestKind};
+use frontdesk_proto::convert::error_from_rpc_status;
+use frontdesk_proto::internal::raft_answer_batch::Answer;
 use frontdesk_proto::internal::raft_service_server::{RaftService, RaftServiceServer};
-use frontdesk_proto::internal::{CallVoterRequest, RaftAnswer};
-use frontdesk_rpc::{MAX_MESSAGE_BYTES, answer_traced_call};
-use tonic::{Request, Response, Status};
+use frontdesk_proto::internal::{CallVoterRequest, RaftAnswer, RaftAnswerBatch, RaftCallBatch};
+use frontdesk_rpc::calls::{answer_batches, answer_in_time};
+use frontdesk_rpc::{CallTraceLabels, MAX_MESSAGE_BYTES, answer_traced_call};
+use futures::stream::BoxStream;
+use futures::{StreamExt as _, TryFutureExt as _};
+use tonic::{Request, Response, Status, Streaming};
 
 pub(super) fn new_raft_service(group: PresenceGroup) -> RaftServiceServer<impl RaftService> {
     RaftServiceServer::new(group)
@@ -14,6 +19,8 @@ pub(super) fn new_raft_service(group: PresenceGroup) -> RaftServiceServer<impl R
 
 #[tonic::async_trait]
 impl RaftService for PresenceGroup {
+    type AnswerCallsStream = BoxStream<'static, Result<RaftAnswerBatch, Status>>;
+
     async fn call_voter(
         &self,
         request: Request<CallVoterRequest>,
@@ -27,7 +34,8 @@ impl RaftService for PresenceGroup {
             return Err(Status::unimplemented("unknown kind of request"));
         }
 
-        let name = raft_call_trace_labels(kind);
+        let name =
+            CallTraceLabels { span_name: "raft.call", role: "presence", call: kind.as_str_name() };
         let response = async {
             let request = VoterRequest { kind, body: call.body.into() };
             match self.handle_voter_request(request).await {
@@ -39,5 +47,26 @@ impl RaftService for PresenceGroup {
             }
         };
         answer_traced_call(&metadata, name, response).await
+    }
+
+    async fn answer_calls(
+        &self,
+        batches: Request<Streaming<RaftCallBatch>>,
+    ) -> Result<Response<Self::AnswerCallsStream>, Status> {
+        let group = self.clone();
+        let batches = batches.into_inner().map(|batch| Some(batch.ok()?.calls));
+        let answers = answer_batches(batches, move |call| {
+            let group = group.clone();
+            async move {
+                let answer = call.request.unwrap_or_default().answer_with(&group);
+                let answer = answer.map_err(|status| error_from_rpc_status(&status));
+                let (response, failure) =
+                    answer_in_time(call.deadline_ms, call.is_periodic, answer).await;
+                Answer { number: call.number, response, failure }
+            }
+        });
+
+        let answers = answers.map(|answers| Ok(RaftAnswerBatch { answers }));
+        Ok(Response::new(answers.boxed()))
     }
 }

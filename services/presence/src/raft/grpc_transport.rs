@@ -1,15 +1,15 @@
 //! Sends requests to voters in other processes over gRPC.
+//!
+//! Each write to the log takes two requests for each follower, so the requests share the stream of
+//! short calls (`shared_stream.rs` in `rpc`). Only snapshots and large appends travel alone.
 
-use super::{
-    RaftTransport, RaftTransportError, VoterAddress, VoterRequest, raft_call_trace_labels,
-};
+use super::{RaftTransport, RaftTransportError, VoterAddress, VoterRequest};
 use async_trait::async_trait;
 use frontdesk_proto::internal::CallVoterRequest;
-use frontdesk_proto::internal::raft_service_client::RaftServiceClient;
-use frontdesk_rpc::{ChannelPool, send_traced_call};
+use frontdesk_rpc::ChannelPool;
 use std::sync::Arc;
 use std::time::Duration;
-use tonic::Code;
+use tokio::time::Instant;
 
 pub struct GrpcRaftTransport {
     channels: Arc<ChannelPool>,
@@ -29,24 +29,16 @@ impl RaftTransport for GrpcRaftTransport {
         request: VoterRequest,
         deadline: Duration,
     ) -> Result<Vec<u8>, RaftTransportError> {
-        let channel = self.channels.channel_to(&peer.address);
-        let channel = channel.map_err(|e| RaftTransportError::Rejected(e.to_string()))?;
-        let kind = request.kind;
-        let message =
-            CallVoterRequest { kind: kind.into(), voter_id: peer.id, body: request.body.into() };
-        let mut client = RaftServiceClient::new(channel)
-            .max_decoding_message_size(usize::MAX)
-            .max_encoding_message_size(usize::MAX);
-        let send = |request| async move { client.call_voter(request).await };
-        match send_traced_call(raft_call_trace_labels(kind), message, deadline, send).await {
+        let VoterRequest { kind, body } = request;
+        let message = CallVoterRequest { kind: kind.into(), voter_id: peer.id, body: body.into() };
+        let sent_at = Instant::now();
+
+        match self.channels.send_request(&peer.address, message, deadline).await {
             Ok(answer) => Ok(answer.body.into()),
-            Err(status) => Err(match status.code() {
-                Code::InvalidArgument | Code::FailedPrecondition | Code::Unimplemented => {
-                    RaftTransportError::Rejected(status.message().to_owned())
-                }
-                Code::DeadlineExceeded => RaftTransportError::Timeout(deadline),
-                _ => RaftTransportError::Unreachable(peer.id),
-            }),
+            // A slow voter and a lost one both count as unavailable, but Raft tells them apart.
+            Err(_) if sent_at.elapsed() >= deadline => Err(RaftTransportError::Timeout(deadline)),
+            Err(error) if error.is_retryable() => Err(RaftTransportError::Unreachable(peer.id)),
+            Err(error) => Err(RaftTransportError::Rejected(error.to_string())),
         }
     }
 }

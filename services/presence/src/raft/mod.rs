@@ -35,10 +35,3 @@ pub use storage::{MemoryDisk, VoterDisk, has_raft_log};
 pub use transport::{
     RaftTransport, RaftTransportError, VoterAddress, VoterRequest, VoterRequestKind,
 };
-
-use frontdesk_rpc::CallTraceLabels;
-
-/// The name of a voter's request in traces.
-fn raft_call_trace_labels(kind: VoterRequestKind) -> CallTraceLabels<'static> {
-    CallTraceLabels { span_name: "raft.call", role: "presence", call: kind.as_str_name() }
-}

@@ -5,6 +5,7 @@ use super::transport::{
     RaftTransport, RaftTransportError, VoterAddress, VoterRequest, VoterRequestKind,
 };
 use super::types::{RaftSnapshot, SnapshotBytes, TypeConfig, Vote};
+use frontdesk_telemetry::WorkCause;
 use futures::FutureExt;
 use openraft::errors::{
     NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable,
@@ -96,8 +97,10 @@ impl RaftNetworkV2<TypeConfig> for VoterConnection {
         rpc: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
-        let answer: StreamAppendResult<TypeConfig> =
-            self.call_voter(VoterRequestKind::AppendEntries, &rpc, option.hard_ttl()).await?;
+        // A request without entries is a heartbeat, or the notice of a commit that replaces one.
+        let cause = WorkCause::periodic_if(rpc.entries.is_empty());
+        let call = self.call_voter(VoterRequestKind::AppendEntries, &rpc, option.hard_ttl());
+        let answer: StreamAppendResult<TypeConfig> = cause.apply_to(call).await?;
         Ok(answer.map_err(Into::into))
     }
 

@@ -51,6 +51,7 @@ impl GroupSettings {
         let config = Config {
             cluster_name: "frontdesk-presence".into(),
             heartbeat_interval: duration_to_millis(self.heartbeat_interval),
+            heartbeat_min_interval: Some(duration_to_millis(self.heartbeat_suppression_time())),
             election_timeout_min: duration_to_millis(self.min_election_timeout),
             election_timeout_max: duration_to_millis(self.max_election_timeout),
             // A snapshot of 100,000 agents takes seconds over a slow connection.
@@ -62,6 +63,14 @@ impl GroupSettings {
         };
         config.validate().map_err(|e| GroupError::Settings(e.to_string()))
     }
+
+    /// An append tells a follower that its leader lives, so the leader leaves out a heartbeat that
+    /// would follow one within this time. It is shorter than the interval, so an idle group keeps
+    /// all its heartbeats, and it leaves the longest silence well below the election timeout.
+    fn heartbeat_suppression_time(&self) -> Duration {
+        let spare_time = self.min_election_timeout.saturating_sub(self.heartbeat_interval);
+        (self.heartbeat_interval * 3 / 4).min(spare_time / 2)
+    }
 }
 
 fn duration_to_millis(duration: Duration) -> u64 {
@@ -71,6 +80,18 @@ fn duration_to_millis(duration: Duration) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn appends_replace_heartbeats_within_the_election_timeout() {
+        for (interval_ms, suppression_ms) in [(200, 150), (550, 25)] {
+            let heartbeat_interval = Duration::from_millis(interval_ms);
+            let settings = GroupSettings { heartbeat_interval, ..GroupSettings::default() };
+
+            let config = settings.to_raft_config().unwrap();
+
+            assert_eq!(config.heartbeat_min_interval, Some(suppression_ms));
+        }
+    }
 
     #[test]
     fn contradictory_timeouts_are_rejected() {

@@ -37,8 +37,8 @@ pub enum RaftTransportError {
 /// Carries requests between voters.
 #[async_trait]
 pub trait RaftTransport: Send + Sync + 'static {
-    /// Sends a request and waits at most `deadline` for the answer. Dropping the future cancels the
-    /// request.
+    /// Sends a request and waits at most `deadline` for the answer. The request may still be
+    /// carried out after the future is dropped.
     async fn call_voter(
         &self,
         peer: &VoterAddress,

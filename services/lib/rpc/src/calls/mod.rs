@@ -27,8 +27,9 @@ pub use route::{CallRoute, CallTarget};
 pub(crate) use senders::send_protobuf_call;
 pub use senders::{CallSender, EncodedAnswerFuture, JsonCallSender, ToCluster, ToProcess};
 pub use service::RoleService;
-pub(crate) use shared_stream::{SharedStreams, answer_batches, answer_in_time};
-pub use trace::{CallTraceLabels, answer_traced_call, send_traced_call};
+pub(crate) use shared_stream::SharedStreams;
+pub use shared_stream::{answer_batches, answer_in_time};
+pub use trace::{CallTraceLabels, answer_traced_call};
 
 /// Limit for one message between processes. Answers to calls may be longer, see `answer_parts`.
 pub const MAX_MESSAGE_BYTES: usize = 96 * 1024 * 1024;

@@ -192,7 +192,7 @@ pub(super) fn answer_shared_stream(
 
 /// Runs each call in a task of its own. Dropping the stream of answers ends them. So does a batch
 /// that is `None`, because it could not be read.
-pub(crate) fn answer_batches<Call, F>(
+pub fn answer_batches<Call, F>(
     batches: impl Stream<Item = Option<Vec<Call>>> + Unpin,
     answer_call: impl Fn(Call) -> F,
 ) -> impl Stream<Item = Vec<F::Output>>
@@ -223,7 +223,7 @@ where
 }
 
 /// Returns the answer or the failure, as the two fields of a batch.
-pub(crate) async fn answer_in_time<T>(
+pub async fn answer_in_time<T>(
     deadline_ms: u64,
     is_periodic: bool,
     answering: impl Future<Output = Result<T, ApiError>>,

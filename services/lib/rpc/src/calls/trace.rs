@@ -35,7 +35,7 @@ impl CallTraceLabels<'_> {
 ///
 /// # Errors
 /// The error of the other process, or `DeadlineExceeded`.
-pub async fn send_traced_call<T, R, F>(
+pub(super) async fn send_traced_call<T, R, F>(
     labels: CallTraceLabels<'_>,
     message: T,
     deadline: Duration,

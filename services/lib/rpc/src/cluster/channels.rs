@@ -7,12 +7,14 @@ use crate::calls::{
     call_once, finish_timer,
 };
 use crate::tls::TlsIdentity;
+use crate::wire::decoding_error;
 use bytes::Bytes;
-use frontdesk_proto::ApiError;
+use frontdesk_proto::{ApiError, RoleRequest};
 use frontdesk_runtime::address_lists::connect_to_host;
 use frontdesk_runtime::tasks;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
+use prost::Message as _;
 use std::collections::HashMap;
 use std::io;
 use std::sync::{Arc, OnceLock};
@@ -87,6 +89,19 @@ impl ChannelPool {
             return Ok(ProcessChannel::within_process(self.own_routes.subscribe()));
         }
         self.with_channel(address, |channel, _| channel.clone())
+    }
+
+    /// Like `call_process`, for a service that has no trait in `api`.
+    pub async fn send_request<R: RoleRequest>(
+        &self,
+        address: &str,
+        request: R,
+        deadline: Duration,
+    ) -> Result<R::Response, ApiError> {
+        let request = request.encode_to_vec().into();
+        let method = RpcMethod::of_request::<R>();
+        let response = self.call_process(address, method, request, deadline).await?;
+        R::Response::decode(response).map_err(decoding_error)
     }
 
     /// Sends a call to `host:port`, without repeating it.
