@@ -5,7 +5,7 @@
 //! module drops whatever is too much, repeats nothing, and loses its queue in a crash.
 //!
 //! Plain messages are nearly all commits of a busy process, and few subscribers are in a hurry for
-//! them. A batch therefore takes only a few. For example, at 40,000 messages a second the first 128
+//! them. A batch therefore takes only a few. For example, at 40,000 messages a second the first 256
 //! of each batch are pushed, and each of the others costs one read of an atomic number.
 
 use frontdesk_core::commit_log::CommitKind;
@@ -21,12 +21,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::Notify;
 
-/// While commits keep coming, those of this time share a push.
+/// While commits keep coming, those of this time share a push, or of twice this time in a crowd.
 const PUSH_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_BATCH_COMMITS: usize = 2_048;
 const MAX_BATCH_BYTES: usize = 4 * 1024 * 1024;
 /// Shards that commit at the same moment may exceed this by one each.
-const MAX_BATCH_PLAIN_COMMITS: usize = 128;
+const MAX_BATCH_PLAIN_COMMITS: usize = 256;
 /// The events of a larger commit, such as an imported conversation, would crowd out the chats.
 const MAX_COMMIT_EVENT_BYTES: usize = 128 * 1024;
 /// The usual size of a summary without its attributes.
@@ -102,7 +102,10 @@ impl CourierNotifier {
             self.batch_begun.notified().await;
         }
         pacer.wait_for_turn().await;
-        self.take_batch()
+
+        let commits = self.take_batch();
+        pacer.record_batch_size(commits.len());
+        commits
     }
 
     fn take_batch(&self) -> Vec<PushedCommit> {

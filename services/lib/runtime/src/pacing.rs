@@ -3,9 +3,9 @@
 //!
 //! After a pause, a `Pacer` allows a few batches at once, so the steps of a single person are never
 //! delayed. After that it allows one batch for each interval, and the interval doubles while the
-//! batches have six or more items. For example, the changes of reservations in a traffic spike
-//! share one Raft write every 200 ms. A `CallGatherer` uses a pacer to answer the calls of many
-//! tasks together.
+//! batches have several items. For example, the changes of reservations in a large team share
+//! one Raft write every 200 ms. A `CallGatherer` uses a pacer to answer the calls of many tasks
+//! together.
 //!
 //! The same idea appears in three other places: a busy journal waits between commits
 //! (`commit_pacing.rs` in `store`), short calls to a role share one stream (`shared_stream.rs` in
@@ -20,8 +20,8 @@ use tokio::time::{Instant, sleep_until};
 
 /// Turns that may follow each other at once after a pause, so one person's steps never wait.
 const FREE_TURNS: u32 = 8;
-/// A batch of this size shows many callers, and not one who waits for each answer.
-const CROWDED_BATCH: usize = 6;
+/// A batch of this size shows several callers, and not one who waits for each answer.
+const CROWDED_BATCH: usize = 2;
 const MAX_GATHERED_CALLS: usize = 512;
 
 /// Allows one turn for each interval, on average.
@@ -31,6 +31,7 @@ pub struct Pacer {
     free_turns: u32,
     /// When the turns so far would have ended, at one for each interval.
     busy_until: Instant,
+    crowded_batch: usize,
     is_crowded: bool,
 }
 
@@ -40,12 +41,18 @@ impl Pacer {
     }
 
     pub fn with_free_turns(interval: Duration, free_turns: u32) -> Self {
-        Self { interval, free_turns, busy_until: Instant::now(), is_crowded: false }
+        let busy_until = Instant::now();
+        Self { interval, free_turns, busy_until, crowded_batch: CROWDED_BATCH, is_crowded: false }
     }
 
-    /// After a batch of many items, the next turn takes two intervals.
+    /// Doubles the interval only for batches of at least `items`.
+    pub fn with_crowded_batch(self, items: usize) -> Self {
+        Self { crowded_batch: items, ..self }
+    }
+
+    /// After a batch of several items, the next turn takes two intervals.
     pub fn record_batch_size(&mut self, items: usize) {
-        self.is_crowded = items >= CROWDED_BATCH;
+        self.is_crowded = items >= self.crowded_batch;
     }
 
     /// Waits at most as long as one turn takes. A cancelled wait takes no turn.
@@ -129,7 +136,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn only_a_crowd_gets_half_as_many_turns() {
-        for (items, seconds) in [(1, 10), (CROWDED_BATCH, 20)] {
+        for (items, seconds) in [(1, 10), (2, 20)] {
             let mut pacer = Pacer::with_free_turns(Duration::from_secs(1), 0);
             let started_at = Instant::now();
 

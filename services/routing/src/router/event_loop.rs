@@ -26,6 +26,9 @@ const BUSY_ROUND_INTERVAL: Duration = Duration::from_millis(100);
 /// One conversation causes two or three rounds.
 const ROUNDS_WITHOUT_PAUSE: u32 = 64;
 
+/// A round wakes no other process, so only a traffic spike is a reason for fewer rounds.
+const OPERATIONS_OF_SPIKE: usize = 6;
+
 impl Router {
     pub(super) async fn run_until_stopped(
         &mut self,
@@ -36,7 +39,8 @@ impl Router {
         let mut agent_changes = self.saga.deps().presence.subscribe_presence_changes();
         let feed = self.saga.deps().sites.change_feed();
         let mut settings = ChangeWatch::new(feed, &[ChangeTopic::Settings]);
-        let mut rounds = Pacer::with_free_turns(BUSY_ROUND_INTERVAL, ROUNDS_WITHOUT_PAUSE);
+        let mut rounds = Pacer::with_free_turns(BUSY_ROUND_INTERVAL, ROUNDS_WITHOUT_PAUSE)
+            .with_crowded_batch(OPERATIONS_OF_SPIKE);
         loop {
             self.end_waits_if_clock_was_set_back();
             let wake_time = self.next_wake_time();

@@ -66,7 +66,7 @@ async fn quiet_process_pushes_each_commit_at_once_as_the_log_names_it() {
 #[tokio::test(start_paused = true)]
 async fn batch_takes_few_plain_messages_but_still_takes_changes() {
     let (fixture, id, visitor) = SessionsFixture::with_chat().await;
-    for number in 0..200 {
+    for number in 0..300 {
         fixture.send_message(id, &visitor, &number.to_string()).await;
     }
     let later_chat = fixture.start_assigned_conversation(2).await;
@@ -75,7 +75,7 @@ async fn batch_takes_few_plain_messages_but_still_takes_changes() {
 
     let commits = courier.take_commits().await;
     let plain = commits.iter().filter(|commit| commit.entry.kind == CommitKind::PlainMessages);
-    assert_eq!(plain.count(), 128);
+    assert_eq!(plain.count(), 256);
     assert_eq!(commits.last().unwrap().entry.conversation, later_chat);
     fixture.send_message(id, &visitor, "in the next batch").await;
     assert_eq!(courier.take_commits().await.len(), 1);
