@@ -323,9 +323,9 @@ impl VirtualAgent {
             self.capacity_audit.record_assignment(&assigned.conversation_id, at.into(), capacity);
         }
         if let Some(workspace) = &mut self.workspace {
-            workspace.open_new_chat(assigned, &self.user.session);
+            workspace.open_new_chat(assigned);
         }
-        // The next buffered event may end the chat, and the subscription must not follow that end.
+        // The next buffered event may end the chat, and the tab's frames must come before that.
         flush_workspace(&mut self.workspace, &mut self.user.session);
 
         if self.user.stage < RunStage::Draining {

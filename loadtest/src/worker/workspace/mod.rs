@@ -166,9 +166,8 @@ impl OpenWorkspace {
         }
     }
 
-    pub(super) fn open_new_chat(&mut self, assigned: &v1::Event, session: &ClientSession) {
-        self.tab
-            .open_new_chat(assigned, session.cursor_after_last_event(&assigned.conversation_id));
+    pub(super) fn open_new_chat(&mut self, assigned: &v1::Event) {
+        self.tab.open_new_chat(assigned);
     }
 
     pub(super) fn show_chat(&mut self, conversation_id: &str) {

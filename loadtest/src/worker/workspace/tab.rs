@@ -136,9 +136,8 @@ impl SimulatedTab {
 
     /// The agent has accepted a chat. The customer's history shows beside it, and so does the
     /// record that the tab has read for the offer.
-    pub(super) fn open_new_chat(&mut self, assigned: &v1::Event, cursor: v1::Cursor) {
+    pub(super) fn open_new_chat(&mut self, assigned: &v1::Event) {
         self.chats.add_chat(assigned);
-        self.output.frames.push(Request::Subscribe(v1::Subscribe { cursor: Some(cursor) }));
         if let Some(customer) = self.chats.shown_customer() {
             self.output.calls.push(TabCall::SearchConversations(customer));
         }

@@ -62,7 +62,7 @@ fn accept_chat(tab: &mut SimulatedTab, number: u32) {
     let visitor = Some(v1::Participant::default());
     tab.handle_push(&Frame::Offer(v1::OfferPush { visitor, ..Default::default() }));
     tab.chats.handle_event(&event_of(number, 1, Some(Body::Started(Default::default()))));
-    tab.open_new_chat(&event_of(number, 2, None), v1::Cursor::default());
+    tab.open_new_chat(&event_of(number, 2, None));
 }
 
 /// In the form of `workspace-calls.json`.

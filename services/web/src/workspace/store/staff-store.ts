@@ -253,13 +253,19 @@ export class StaffStore extends ObservableStore {
   }
 
   async acceptOffer({ conversationId, offerId }: OfferPush): Promise<void> {
+    // The server sends an accepted chat from its first event, so a new one needs no Subscribe.
+    const { follower } = this.client;
+    const isNew = !this.chats.get(conversationId);
+    if (isNew) follower.expectNewConversation(conversationId);
+
     const reply = await this.actions.sendOrShowError({ acceptOffer: { conversationId, offerId } });
     if (reply?.conversation) {
+      if (isNew) follower.receiveConversationState(reply.conversation);
       this.chats.follow(reply.conversation);
       this.chats.open(conversationId).wantsFocus = true;
       this.openConversation(conversationId, "mine");
       this.offerList.forgetMissedChat(conversationId);
-    }
+    } else if (!this.chats.get(conversationId)) follower.unfollowConversation(conversationId);
     this.offerList.removeOffer(offerId);
   }
 
