@@ -385,14 +385,18 @@ def measure_overload(settings, build, generator, max_phase_seconds=None):
     peak = max(sum(rates[n : n + TWO_LIVES_SECONDS]) for n in range(len(rates))) / TWO_LIVES_SECONDS
     sustained, _ = find_sustained_rate(lambda rate: run_without_shedding(plan_sustained_scenario(rate)), peak / RATE_STEP**2)
 
-    scenario = read_scenario("overload", max_phase_seconds)
-    next(phase for phase in scenario["phases"] if phase["name"] == "rush")["conversations_per_second"] = 3 * sustained
+    # Only the rush gets shorter, because the other phases must outlast the chats that have begun before them.
+    scenario = read_scenario("overload")
+    planned_rush = next(phase for phase in scenario["phases"] if phase["name"] == "rush")
+    planned_rush["conversations_per_second"] = 3 * sustained
+    if max_phase_seconds:
+        planned_rush["seconds"] = TWO_LIVES_SECONDS + max_phase_seconds
     with running_server(build, command, extra_agents=100, turns_away=True, settings=settings) as server:
         report, phases = run_and_sample(server.time_staff_sign_in, server, generator, server.write_scenario(scenario), workers)
         rush = phases["rush"]
         # The first seconds of the rush resolve the chats of the quiet time, and then those of the first burst.
         rates = report["series"]["columns"]["resolved_per_s"][int(rush["from_s"]) : int(rush["to_s"])]
-        resolved = statistics.mean(rates[min(TWO_LIVES_SECONDS, len(rates) // 2) :])
+        resolved = statistics.mean(rates[TWO_LIVES_SECONDS:])
         return {
             "highest rate that holds for a minute, resolved/s": sustained,
             "rush: resolved/s": resolved,
