@@ -192,6 +192,10 @@ impl Routing for RoutingService {
         )
     }
 
+    async fn slow_down_offers(&self, site: &SiteId) -> Result<(), ApiError> {
+        self.send_request(site, RouterMessage::SlowDownOffers(site.clone()))
+    }
+
     async fn list_guest_conversations(
         &self,
         site: &SiteId,

@@ -12,6 +12,7 @@ use frontdesk_core::agent_matching::{
 };
 use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
+use frontdesk_core::limits::offer_pace::OfferPace;
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::queue::{PriorityAndWeight, WaitingConversation};
@@ -37,6 +38,8 @@ pub(crate) struct SiteAgentMatcher {
     /// Sites whose settings are being read for a round.
     sites_in_preparation: BTreeSet<SiteId>,
     next_round_times: BTreeMap<SiteId, Timestamp>,
+    /// Only the sites for which a gateway has reported an overload.
+    paces: BTreeMap<SiteId, OfferPace>,
     pub(crate) explanations: RecentExplanations,
 }
 
@@ -52,6 +55,28 @@ impl SiteAgentMatcher {
     pub(crate) fn schedule_matching_round(&mut self, site: &SiteId, at: Timestamp) {
         let scheduled = self.next_round_times.entry(site.clone()).or_insert(at);
         *scheduled = at.min(*scheduled);
+    }
+
+    pub(crate) fn slow_down_offers(&mut self, site: SiteId, now: Timestamp) {
+        self.paces.retain(|_, pace| !pace.has_ended(now));
+        let pace = self.paces.entry(site).or_insert_with(|| OfferPace::from_first_report(now));
+        pace.record_report(now);
+    }
+
+    /// `None` if the site's pace allows no offer now. A later round is then scheduled.
+    fn find_max_offers(&mut self, site: &SiteId, now: Timestamp) -> Option<usize> {
+        let Some(pace) = self.paces.get(site) else { return Some(MAX_OFFERS_PER_ROUND) };
+        if pace.has_ended(now) {
+            self.paces.remove(site);
+            return Some(MAX_OFFERS_PER_ROUND);
+        }
+
+        let next_batch_at = pace.next_batch_time();
+        if now < next_batch_at {
+            self.schedule_matching_round(site, next_batch_at);
+            return None;
+        }
+        Some(pace.max_batch_size(now).min(MAX_OFFERS_PER_ROUND))
     }
 
     pub(crate) fn mark_due_sites_dirty(&mut self, now: Timestamp) {
@@ -99,6 +124,7 @@ impl SiteAgentMatcher {
         now: Timestamp,
     ) -> (Vec<OfferPlan>, bool) {
         let site = &config.id;
+        let Some(max_offers) = self.find_max_offers(site, now) else { return (vec![], false) };
         let requests = self.build_match_requests(config, conversations, operations, now);
         if requests.is_empty() {
             return (vec![], false);
@@ -106,7 +132,7 @@ impl SiteAgentMatcher {
 
         let started_at = Instant::now();
         let candidates = build_agent_candidates(site, agent_views, conversations, operations);
-        let max_offers = MAX_OFFERS_PER_ROUND.min(operations.max_new_offers(site));
+        let max_offers = max_offers.min(operations.max_new_offers(site));
         let outcome =
             agent_matching::run_limited_matching_round(&requests, &candidates, now, max_offers);
         metrics::record_matching_round(
@@ -114,6 +140,9 @@ impl SiteAgentMatcher {
             outcome.assignments.len(),
             started_at.elapsed(),
         );
+        if let Some(pace) = self.paces.get_mut(site) {
+            pace.count_batch(outcome.assignments.len(), now);
+        }
 
         let requests_by_conversation: HashMap<ConversationId, &MatchRequest> =
             requests.iter().map(|request| (request.entry.conversation, request)).collect();

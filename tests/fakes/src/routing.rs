@@ -99,6 +99,10 @@ impl Routing for FakeRouting {
         self.list("list_invitations_and_mentions", is_asked).await
     }
 
+    async fn slow_down_offers(&self, _: &SiteId) -> Result<(), ApiError> {
+        self.calls.answer("routing", "slow_down_offers", || Ok(())).await
+    }
+
     async fn push_frame_to_agent(
         &self,
         _: &SiteId,

@@ -1,5 +1,6 @@
-//! Slows lists and reports down while Frontdesk answers late, and then turns new visitors away. It
-//! must never hold up a request in a running chat.
+//! Lets other work give way while Frontdesk answers late, in the steps that
+//! `frontdesk_core::limits::start_throttle` explains. It must never hold up a message in a running
+//! chat.
 
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::start_throttle::{ArrivalStep, StartThrottle, TimedRequest};
@@ -55,6 +56,14 @@ impl OverloadGuard {
         let wait = if step == ArrivalStep::Start { wait.min(MAX_WAIT_FOR_START) } else { wait };
         let retry_after = wait.max(MIN_RETRY_AFTER).mul_f64(1.0 + rand::random::<f64>());
         Err(ApiError::Unavailable { reason: OVERLOADED_REASON.into(), retry_after })
+    }
+
+    pub(crate) fn must_shed_hints(&self) -> bool {
+        self.throttle.lock().must_shed_hints(self.started_at.elapsed())
+    }
+
+    pub(crate) fn take_turn_to_slow_offers(&self, site: &SiteId) -> bool {
+        self.throttle.lock().take_turn_to_slow_offers(site, self.started_at.elapsed())
     }
 
     /// `None` while lists need not slow down.

@@ -66,8 +66,8 @@ pub struct GatewaySettings {
     /// How long a stop waits for connections to end before it closes them.
     pub stop_grace_seconds: u64,
     /// New visitors must wait while the median message takes longer than this to be stored. A
-    /// higher value admits more of a traffic spike, and slows running chats. Lists and reports slow
-    /// down from 40 % of this delay. 0 turns both off.
+    /// higher value admits more of a traffic spike, and slows running chats. Hints are dropped from
+    /// 30 % of this delay, and lists and reports slow down from 40 %. 0 turns all of this off.
     pub overload_delay_ms: u32,
     /// The OpenID provider with which agents and supervisors sign in.
     #[serde(skip_serializing_if = "Option::is_none")]

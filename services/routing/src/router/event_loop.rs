@@ -105,6 +105,9 @@ impl Router {
                 let views = &self.agent_views;
                 agent_notices::publish_frame_to_agent(bus, views, &site, agent, frame, Vec::new());
             }
+            RouterMessage::SlowDownOffers(site) => {
+                self.matcher.slow_down_offers(site, self.saga.now());
+            }
             RouterMessage::Query(answer) => answer(self),
         }
     }

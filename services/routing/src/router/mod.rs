@@ -51,6 +51,8 @@ pub(crate) enum RouterMessage {
         agent: AgentId,
         frame: Vec<u8>,
     },
+    /// A gateway reports that messages are late.
+    SlowDownOffers(SiteId),
     /// Reads the router's state and sends the answer.
     Query(Box<dyn FnOnce(&Router) + Send>),
 }

@@ -2,6 +2,7 @@
 
 use super::fixture::*;
 use frontdesk_rpc::api::paging::OpenConversationPager;
+use frontdesk_rpc::api::routing::Routing as _;
 use frontdesk_runtime::clock::Clock as _;
 
 #[tokio::test(start_paused = true)]
@@ -16,6 +17,25 @@ async fn steady_arrivals_share_rounds() {
     assert!((1..=400).all(|n| fixture.open_offer(n).is_some()));
     // Each round reads the settings once.
     assert!(fixture.roles.calls.count("find_site_config") < 90);
+}
+
+#[tokio::test(start_paused = true)]
+async fn overload_lets_chats_wait_and_all_are_offered_afterwards() {
+    let fixture = RoutingFixture::start();
+    fixture.connect_agent(ANN, 100);
+    for _ in 0..2 {
+        fixture.advance_seconds(2).await;
+        fixture.routing().slow_down_offers(&demo_site()).await.unwrap();
+    }
+    fixture.let_tasks_run().await;
+    let count_offers = || (1..=60).filter(|n| fixture.open_offer(*n).is_some()).count();
+
+    fixture.open_conversations(60);
+    fixture.advance_seconds(2).await;
+    assert!((8..20).contains(&count_offers()), "{} offers", count_offers());
+
+    fixture.advance_seconds(10).await;
+    assert_eq!(count_offers(), 60);
 }
 
 #[tokio::test(start_paused = true)]

@@ -2,6 +2,7 @@
 
 use super::tests::{expect_error, send_message_request};
 use crate::testing::{GatewayFixture, TestClient, hello_request};
+use frontdesk_core::ids::Seq;
 use frontdesk_core::limits::start_throttle::{ArrivalStep, TimedRequest};
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
 use std::time::Duration;
@@ -155,6 +156,31 @@ async fn connection_ends_when_token_expires() {
     let token = fixture.token_with_lifetime(role, uuid::Uuid::now_v7(), lifetime);
     let mut client = fixture.connect(token).await;
     assert_eq!(client.wait_for_close_code().await, Some(4201));
+}
+
+#[tokio::test]
+async fn late_messages_delay_a_read_mark_that_outlasts_its_connection() {
+    let fixture = GatewayFixture::start().await;
+    let mut client = fixture.connect(fixture.new_visitor_token()).await;
+    let id = client.start_conversation().await;
+    let read_seq = || fixture.sessions.summary(id.parse().unwrap()).visitor_read_seq;
+    let overload = &fixture.gateway.shared.overload;
+    while !overload.must_shed_hints() {
+        overload.record_delay(TimedRequest::Message, Duration::from_secs(3_600));
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+
+    let mark = v1::MarkRead { conversation_id: id.clone(), seq: 1 };
+    assert!(matches!(client.send_and_wait(Request::MarkRead(mark)).await, Frame::Done(_)));
+    assert_eq!(read_seq(), Seq::ZERO);
+    drop(client);
+
+    let stored = async {
+        while read_seq() != Seq::new(1) {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(10), stored).await.unwrap();
 }
 
 #[tokio::test]

@@ -12,6 +12,7 @@ use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::list_requests::{VIEWS_FEATURE, micros_from_proto, micros_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::Pacer;
 use frontdesk_runtime::changes::{ChangeTopic, FeedRevision};
 use frontdesk_telemetry::WorkCause;
 use std::collections::BTreeMap;
@@ -25,6 +26,9 @@ use tokio::time::{Instant, sleep, timeout_at};
 const ROUND_INTERVAL: Duration = Duration::from_millis(400);
 /// New requests share a round.
 const MIN_ROUND_PAUSE: Duration = Duration::from_millis(25);
+/// Each round for new requests passes all watchers and calls the desk. So when a whole team opens
+/// its workspaces, the requests of this time share one. A single request does not wait for it.
+const BUSY_REQUEST_INTERVAL: Duration = Duration::from_millis(200);
 /// While messages are late, a round is followed by the pause of this many slowed queries.
 const QUERIES_PER_ROUND: u32 = 4;
 /// Between two comparisons with the desk, which should find nothing.
@@ -86,6 +90,7 @@ impl SiteListReader {
         let mut next_regular_round = Instant::now();
         let mut next_admission = Instant::now();
         let mut watched_at = Instant::now();
+        let mut request_rounds = Pacer::new(BUSY_REQUEST_INTERVAL);
         loop {
             let now = Instant::now();
             let is_admitting = now >= next_admission;
@@ -113,7 +118,11 @@ impl SiteListReader {
 
             sleep(self.pause_after_round()).await;
             if !has_work_left {
-                let _ = timeout_at(next_regular_round, has_new_watch.notified()).await;
+                let next_request_round = async {
+                    has_new_watch.notified().await;
+                    request_rounds.wait_for_turn().await;
+                };
+                let _ = timeout_at(next_regular_round, next_request_round).await;
             }
         }
     }

@@ -14,6 +14,7 @@ mod email_transcript;
 pub(super) mod execution;
 mod guest_conversations;
 pub(crate) mod guests;
+mod load_shedding;
 pub(crate) mod message_files;
 mod pending_message;
 mod queue_guard;

@@ -1,12 +1,13 @@
 //! Keeps an agent from changing conversations outside their own queues. The owner of a conversation
 //! does not know `limit_agents_to_own_queues`, and lets the whole team change what is not live.
 
-use super::execution::{RequestExecution, StartedRequest};
+use super::execution::{RequestExecution, StartedRequest, finished_with_frame};
+use super::load_shedding::shed_request;
 use super::{execute_request, request_conversation_id};
 use crate::identity::queue_limit::check_queue_limit;
 use crate::live::client::ConnectedClient;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_proto::v1::client_frame::Request;
+use frontdesk_proto::v1::{self, client_frame::Request, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
@@ -34,6 +35,10 @@ pub(crate) fn find_unchecked_conversation(
 }
 
 pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) -> RequestExecution {
+    if shed_request(client, &request) {
+        return finished_with_frame(Some(Frame::Done(v1::Done {})));
+    }
+
     let Some(id) = find_unchecked_conversation(client, &request) else {
         return execute_request(client, request);
     };

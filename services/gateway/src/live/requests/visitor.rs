@@ -4,6 +4,7 @@ use super::conversation_editor::ConversationEditor;
 use super::conversation_opening::submit_opening_command;
 use super::conversation_start::{self, NewConversation};
 use super::execution::{RequestAnswer, RequestExecution, RequestResult};
+use super::load_shedding::slow_down_offers_if_late;
 use super::submission::{submit_command_envelope, submit_for_done};
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
@@ -43,6 +44,7 @@ pub(super) fn start_conversation(
 
     client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
     client.shared.overload.count_start(&client.principal().site);
+    slow_down_offers_if_late(client);
     let client = client.clone();
     Ok(RequestExecution::ordered(async move {
         let start = conversation_start::start_and_follow_conversation(&client, new_conversation);

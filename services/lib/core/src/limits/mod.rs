@@ -14,6 +14,7 @@ mod catalog;
 pub mod failure_throttle;
 pub mod fair_queue;
 pub mod fair_slots;
+pub mod offer_pace;
 #[cfg(test)]
 mod proptests;
 pub mod repeat_filter;

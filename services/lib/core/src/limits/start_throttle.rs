@@ -1,5 +1,23 @@
-//! Decides from a gateway's own delays how many new chats it lets start. Nobody is rejected
-//! while answers come in time, however many arrive. Lists and reports slow down first.
+//! Decides from a gateway's own delays which work must give way to the running chats. Nobody is
+//! rejected while answers come in time, however many arrive.
+//!
+//! A desk is usually overloaded by something other than new visitors, for example by all workspaces
+//! opening at nine. Rejecting visitors would not help then, because a chat lasts many minutes, so
+//! the load would fall only long afterwards. As the delay grows, the gateway therefore gives up
+//! other things first:
+//!
+//! 1. It drops hints, and gathers read marks.
+//! 2. It slows lists and reports down.
+//! 3. It still takes every new chat, but asks `routing` to offer them more slowly (`offer_pace`),
+//!    so visitors wait in their queue and see their place.
+//! 4. If answers stay late nevertheless, it admits new chats only as fast as the delays allow.
+//!
+//! A traffic spike skips the third step, because taking all its starts would leave no time to serve
+//! them. The last two steps never run together: slower offers would make room for more starts, and
+//! the queue would grow while ever fewer chats are served.
+//!
+//! A gateway that has just started knows no usual rate, so for about half a minute it takes any
+//! high rate for a spike.
 
 use crate::ids::SiteId;
 use std::collections::BTreeMap;
@@ -10,17 +28,32 @@ const WINDOW: Duration = Duration::from_millis(100);
 const MAX_SAMPLES_PER_WINDOW: usize = 256;
 /// Throttling needs this many windows with late answers. Fewer may be one slow commit.
 const LATE_WINDOWS_TO_BEGIN: u32 = 4;
-/// Without a spike, new visitors are not the likely cause. Slower lists get this long to help.
-const PATIENCE_WITHOUT_SPIKE: Duration = Duration::from_secs(5);
+/// Slower lists get this long to help, before new visitors must wait longer in their queue.
+const PATIENCE_BEFORE_SLOW_OFFERS: Duration = Duration::from_secs(2);
+/// Between two requests to slow down the offers of a site.
+const SLOW_OFFERS_INTERVAL: Duration = Duration::from_secs(1);
+/// Without a spike, new visitors are not the likely cause. The other steps get this long to help.
+const PATIENCE_WITHOUT_SPIKE: Duration = Duration::from_secs(60);
+/// At so many times the allowed delay, requests will soon time out, so the patience is shorter.
+const STALLED_LATENESS: f64 = 10.0;
+const PATIENCE_WHILE_STALLED: Duration = Duration::from_secs(5);
+/// Hints give way above this part of the allowed delay.
+const LATENESS_TO_SHED_HINTS: f64 = 0.3;
+/// A dropped hint does not come back, so one slow commit must not be enough.
+const SLOW_WINDOWS_TO_SHED_HINTS: u32 = 3;
 /// Lists and reports slow down above this part of the allowed delay.
 const LATENESS_TO_SLOW_QUERIES: f64 = 0.4;
-/// They stay slow for this long, or the load that they cause would return at once.
-const SLOW_QUERY_TIME: Duration = Duration::from_secs(2);
-/// The time between two of them at the allowed delay. It grows with the delay, up to fourfold.
+/// Hints and queries give way for this long, or the load that they cause would return at once.
+const GIVE_WAY_TIME: Duration = Duration::from_secs(2);
+/// The time between two queries at the allowed delay. It grows with the delay, up to fourfold.
 const QUERY_INTERVAL: Duration = Duration::from_millis(50);
 /// Throttling begins at the rate of this time. A chat costs most after its start, so the first
 /// second of a traffic spike says too little about what fits.
 const RECENT_SECONDS: f64 = 8.0;
+/// The usual rate is that of a whole chat's length, because the running chats have started at it.
+const USUAL_SECONDS: f64 = 720.0;
+/// A new gateway assumes that nobody has come for this long before its start.
+const ASSUMED_QUIET_SECONDS: f64 = 30.0;
 /// Throttling ends when nobody has been rejected for this long.
 const CALM_TIME_TO_END: Duration = Duration::from_secs(3);
 /// Each site may always start chats at this rate, and `FREE_STARTS` at once. So few are not the
@@ -53,7 +86,7 @@ pub enum ArrivalStep {
     Start,
 }
 
-/// All times count from any fixed moment.
+/// All times count from the gateway's start.
 #[derive(Debug, Default)]
 pub struct StartThrottle {
     allowed_delay: Duration,
@@ -67,9 +100,16 @@ pub struct StartThrottle {
     /// Windows with late answers since `in_time_at`.
     late_windows: u32,
     in_time_at: Duration,
+    /// The last time at which the lateness was at most `STALLED_LATENESS`.
+    moving_at: Duration,
+    /// Windows in a row whose answers were slow enough to shed hints.
+    slow_windows: u32,
+    hints_are_shed_until: Duration,
     queries_are_slow_until: Duration,
-    /// Starts in about the last second.
-    current_rate: f64,
+    /// The sites whose offers were slowed within `SLOW_OFFERS_INTERVAL`, with the time.
+    offers_slowed_at: BTreeMap<SiteId, Duration>,
+    /// Starts a second, averaged over `usual_rate_seconds`.
+    usual_rate: f64,
     /// Starts a second, averaged over about `RECENT_SECONDS`.
     recent_rate: f64,
     /// Starts a second. `None` while everybody is admitted.
@@ -125,13 +165,35 @@ impl StartThrottle {
         (now < self.queries_are_slow_until).then(|| QUERY_INTERVAL.mul_f64(lateness))
     }
 
+    pub fn must_shed_hints(&mut self, now: Duration) -> bool {
+        self.advance_to(now);
+        now < self.hints_are_shed_until
+    }
+
+    /// Whether to ask `routing` now for slower offers. It is true once a second for each site.
+    pub fn take_turn_to_slow_offers(&mut self, site: &SiteId, now: Duration) -> bool {
+        self.advance_to(now);
+        let is_due = self.allowed_rate.is_none()
+            && self.late_windows >= LATE_WINDOWS_TO_BEGIN
+            && now > self.in_time_at + PATIENCE_BEFORE_SLOW_OFFERS
+            && !self.offers_slowed_at.contains_key(site);
+        if is_due {
+            self.offers_slowed_at.insert(site.clone(), now);
+        }
+        is_due
+    }
+
     pub fn count_start(&mut self, site: &SiteId) {
-        self.current_rate += 1.0;
+        self.usual_rate += 1.0 / self.usual_rate_seconds();
         self.recent_rate += 1.0 / RECENT_SECONDS;
         match self.used_free_starts.entry(site.clone()).or_default() {
             used if *used + 1.0 <= FREE_STARTS => *used += 1.0,
             _ => self.credit -= 1.0,
         }
+    }
+
+    fn usual_rate_seconds(&self) -> f64 {
+        (self.updated_at.as_secs_f64() + ASSUMED_QUIET_SECONDS).min(USUAL_SECONDS)
     }
 
     fn advance_to(&mut self, now: Duration) {
@@ -148,14 +210,20 @@ impl StartThrottle {
         }
 
         self.window_began_at = now;
-        self.current_rate *= (-length.as_secs_f64()).exp();
+        self.usual_rate *= (-length.as_secs_f64() / self.usual_rate_seconds()).exp();
         self.recent_rate *= (-length.as_secs_f64() / RECENT_SECONDS).exp();
         self.used_free_starts.retain(|_, used| {
             *used -= FREE_STARTS_PER_SECOND * length.as_secs_f64();
             *used > 0.0
         });
+        self.offers_slowed_at.retain(|_, at| now < *at + SLOW_OFFERS_INTERVAL);
+
+        let has_answers = self.delays.iter().any(|delays| !delays.is_empty());
         self.measure_lateness(length, now);
-        self.slow_down_queries_if_late(now);
+        self.shed_hints_if_late(has_answers, now);
+        if self.is_slower_than(LATENESS_TO_SLOW_QUERIES) {
+            self.queries_are_slow_until = now + GIVE_WAY_TIME;
+        }
         self.adjust_allowed_rate(now);
     }
 
@@ -194,19 +262,31 @@ impl StartThrottle {
         self.allowed_delay.max(2 * self.quiet_delay)
     }
 
-    fn slow_down_queries_if_late(&mut self, now: Duration) {
+    /// The normal delay of a slow disk does not count.
+    fn is_slower_than(&self, part_of_allowed_delay: f64) -> bool {
         let lateness = self.worst_lateness();
         let delay = self.allowed_delay_on_this_disk().mul_f64(lateness);
-        if lateness > LATENESS_TO_SLOW_QUERIES && delay > self.quiet_delay.mul_f64(1.5) {
-            self.queries_are_slow_until = now + SLOW_QUERY_TIME;
+        lateness > part_of_allowed_delay && delay > self.quiet_delay.mul_f64(1.5)
+    }
+
+    fn shed_hints_if_late(&mut self, has_answers: bool, now: Duration) {
+        if !self.is_slower_than(LATENESS_TO_SHED_HINTS) {
+            self.slow_windows = 0;
+        } else if has_answers {
+            self.slow_windows = self.slow_windows.saturating_add(1);
+        }
+        if self.slow_windows >= SLOW_WINDOWS_TO_SHED_HINTS {
+            self.hints_are_shed_until = now + GIVE_WAY_TIME;
         }
     }
 
     fn must_begin_throttling(&self, now: Duration) -> bool {
-        // The constant covers the chance variation of a low rate.
-        let is_spike = self.current_rate > 1.5 * self.recent_rate + 5.0;
-        self.late_windows >= LATE_WINDOWS_TO_BEGIN
-            && (is_spike || now > self.in_time_at + PATIENCE_WITHOUT_SPIKE)
+        // The factor covers the visitors of another gateway that has died, and the constant covers
+        // the chance variation of a low rate.
+        let is_spike = self.recent_rate > 2.0 * self.usual_rate + 5.0;
+        let is_patience_over = now > self.in_time_at + PATIENCE_WITHOUT_SPIKE
+            || now > self.moving_at + PATIENCE_WHILE_STALLED;
+        self.late_windows >= LATE_WINDOWS_TO_BEGIN && (is_spike || is_patience_over)
     }
 
     fn worst_lateness(&self) -> f64 {
@@ -219,6 +299,9 @@ impl StartThrottle {
         if !is_late {
             self.late_windows = 0;
             self.in_time_at = now;
+        }
+        if lateness <= STALLED_LATENESS {
+            self.moving_at = now;
         }
 
         let rate = match self.allowed_rate {
@@ -294,7 +377,47 @@ mod tests {
     }
 
     #[test]
-    fn queries_slow_down_before_usual_arrivals_are_turned_away() {
+    fn usual_arrivals_are_turned_away_only_after_all_other_steps() {
+        let mut server = ModelServer::new(5);
+        let site: SiteId = "shop".parse().unwrap();
+        let mut steps_after = |disk_ms, seconds| {
+            server.disk_ms = disk_ms;
+            server.run_arrivals("shop", 28, seconds);
+            let now = server.now;
+            [
+                server.throttle.must_shed_hints(now),
+                server.throttle.find_query_interval(now).is_some(),
+                // The second request within a second must get no turn.
+                server.throttle.take_turn_to_slow_offers(&site, now)
+                    && !server.throttle.take_turn_to_slow_offers(&site, now),
+                server.throttle.allowed_rate.is_some(),
+            ]
+        };
+
+        assert_eq!(steps_after(5, 60), [false, false, false, false]);
+        assert_eq!(steps_after(11, 5), [true, false, false, false]);
+        assert_eq!(steps_after(20, 5), [true, true, false, false]);
+        assert_eq!(steps_after(200, 3), [true, true, true, false]);
+        assert_eq!(steps_after(200, 55), [true, true, true, false]);
+        assert_eq!(steps_after(200, 5), [true, true, false, true]);
+        assert_eq!(steps_after(5, 20), [false, false, false, false]);
+    }
+
+    #[test]
+    fn visitors_of_a_dead_gateway_are_no_spike_but_three_times_as_many_are() {
+        for (per_second, is_spike) in [(56, false), (84, true)] {
+            let mut server = ModelServer::new(5);
+            server.run_arrivals("shop", 28, 600);
+
+            server.disk_ms = 200;
+            server.run_arrivals("shop", per_second, 15);
+
+            assert_eq!(server.throttle.allowed_rate.is_some(), is_spike, "{per_second}/s");
+        }
+    }
+
+    #[test]
+    fn stalled_server_turns_usual_arrivals_away_within_seconds() {
         let mut server = ModelServer::new(5);
         server.run_arrivals("shop", 28, 30);
         assert_eq!(server.throttle.find_query_interval(server.now), None);
@@ -336,6 +459,8 @@ mod tests {
 
         for now in (0..3_000).map(Duration::from_millis) {
             assert_eq!(throttle.find_wait(&site, ArrivalStep::Token, now), None);
+            assert!(!throttle.must_shed_hints(now));
+            assert!(!throttle.take_turn_to_slow_offers(&site, now));
             throttle.count_start(&site);
         }
     }

@@ -77,6 +77,10 @@ pub trait Routing: Send + Sync + 'static {
         frame: Vec<u8>,
     ) -> Result<(), ApiError>;
 
+    /// Reports that messages are late, so that the site's waiting chats are offered more slowly.
+    /// The rate recovers by itself, so a gateway repeats this every second during an overload.
+    async fn slow_down_offers(&self, site: &SiteId) -> Result<(), ApiError>;
+
     /// Open conversations of a site in which an agent is a guest. The list may lag, and may be
     /// incomplete for some seconds after this role restarts.
     async fn list_guest_conversations(

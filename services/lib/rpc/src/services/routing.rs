@@ -43,6 +43,9 @@ grpc_service! {
         fn push_frame_to_agent(&site: SiteId, agent: AgentId, frame: Vec<u8>) -> ()
             => PushFrameToAgentRequest -> Empty, routing_owner_route(site);
 
+        fn slow_down_offers(&site: SiteId) -> ()
+            => SlowDownOffersRequest -> Empty, routing_owner_route(site);
+
         fn list_guest_conversations(&site: SiteId, agent: AgentId) -> Vec<ConversationId>
             => ListGuestConversationsRequest -> ListGuestConversationsResponse.conversations,
             routing_owner_route(site);

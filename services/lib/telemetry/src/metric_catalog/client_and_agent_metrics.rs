@@ -12,7 +12,8 @@ declare_metrics! {
     GATEWAY_SENT_BYTES: Counter = "frontdesk_gateway_sent_bytes_total", labels [TRANSPORT];
     /// Events and notices queued for sending to clients.
     GATEWAY_DELIVERED_FRAMES: Counter = "frontdesk_gateway_delivered_frames_total";
-    /// Typing notices, read marks and other live updates skipped because a client reads too slowly.
+    /// Typing notices, read marks and other live updates skipped because a client reads too slowly,
+    /// and typing and viewing notices dropped because messages were late.
     GATEWAY_HINTS_DROPPED: Counter = "frontdesk_gateway_hints_dropped_total";
     /// Connections and requests rejected because a limit was reached, by limit.
     REJECTED: Counter = "frontdesk_rejected_total", labels [LIMIT];
