@@ -3,7 +3,7 @@
 use crate::journal_lists::list_summaries;
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{LogMark, LogPage, LogPosition};
+use frontdesk_core::commit_log::{LogPage, LogPosition};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_runtime::simulation::wait_for_simulated_work;
@@ -59,14 +59,6 @@ impl Journal for MemoryJournal {
             damage_log_page(&mut page);
         }
         Ok(page)
-    }
-
-    async fn read_commit_log_end(&self) -> Result<LogPosition, JournalError> {
-        self.answer(|model| model.commit_log.read_end()).await
-    }
-
-    async fn trim_commit_log(&self, track: u16, mark: LogMark) -> Result<bool, JournalError> {
-        self.answer(|model| model.commit_log.trim_track(track, mark)).await
     }
 
     async fn load_conversation(

@@ -216,10 +216,7 @@ impl StreamRun {
         }
         self.run_for_ms(3_000);
 
-        let end = self.cluster.journal.model.lock().commit_log.read_end();
-        for (track, mark) in end.0 {
-            self.cluster.journal.model.lock().commit_log.trim_track(track, mark);
-        }
+        self.cluster.journal.model.lock().commit_log.trim_all_tracks();
         self.cluster.start_all_couriers();
     }
 }

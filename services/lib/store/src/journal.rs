@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::commit_log::{LogMark, LogPage, LogPosition};
+use frontdesk_core::commit_log::{LogPage, LogPosition};
 use frontdesk_core::conversation::{ConversationSummary, TimerFilter, TimerPosition};
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq, SiteId, VisitorId};
@@ -16,6 +16,7 @@ use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use futures::future::BoxFuture;
 use std::sync::Arc;
+use std::time::Duration;
 use uuid::Uuid;
 
 /// Limit for the payload of one record.
@@ -277,12 +278,13 @@ pub trait Journal: Send + Sync + 'static {
     /// the page names can be read by the time it is returned.
     async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, JournalError>;
 
-    /// The last row of each track of the commit log.
-    async fn read_commit_log_end(&self) -> Result<LogPosition, JournalError>;
-
-    /// Deletes a few of the oldest rows of a track that come before `mark`, or none if the track no
-    /// longer has the marked row. Returns whether another call may find more to delete.
-    async fn trim_commit_log(&self, track: u16, mark: LogMark) -> Result<bool, JournalError>;
+    /// Deletes a few of the rows of the commit log that have this age by the database's clock, and
+    /// returns whether there were any. The newest such row of each track stays, because a position
+    /// may name it. A time that far in the future counts as old too, or a wrong clock could stop
+    /// the trimming for years.
+    async fn trim_commit_log(&self, _age: Duration) -> Result<bool, JournalError> {
+        Ok(false)
+    }
 
     /// Stores that these erasures must be done. An erasure that is already pending stays as it is.
     async fn add_pending_erasures(&self, _: Vec<PendingErasure>) -> Result<(), JournalError> {

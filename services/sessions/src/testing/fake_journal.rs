@@ -3,7 +3,7 @@
 
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{LogMark, LogPage, LogPosition};
+use frontdesk_core::commit_log::{LogPage, LogPosition};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_store::conformance::JournalModel;
@@ -173,14 +173,6 @@ impl Journal for FakeJournal {
 
     async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, JournalError> {
         Ok(self.lock_state().content.commit_log.read_page(after))
-    }
-
-    async fn read_commit_log_end(&self) -> Result<LogPosition, JournalError> {
-        Ok(self.lock_state().content.commit_log.read_end())
-    }
-
-    async fn trim_commit_log(&self, track: u16, mark: LogMark) -> Result<bool, JournalError> {
-        Ok(self.lock_state().content.commit_log.trim_track(track, mark))
     }
 
     async fn load_conversation(

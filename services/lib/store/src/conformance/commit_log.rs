@@ -12,19 +12,18 @@ use frontdesk_core::commit_log::{
 use frontdesk_core::ids::{ConversationId, Seq};
 use futures::future::join_all;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 async fn read_log(journal: &dyn Journal, after: &LogPosition) -> LogPage {
     journal.read_commit_log(after).await.expect("readable")
 }
 
 async fn read_log_end(journal: &dyn Journal) -> LogPosition {
-    journal.read_commit_log_end().await.expect("readable")
-}
-
-async fn trim_log(journal: &dyn Journal, marks: &LogPosition) {
-    for (&track, &mark) in &marks.0 {
-        while journal.trim_commit_log(track, mark).await.expect("writable") {}
+    let mut page = read_log(journal, &LogPosition::default()).await;
+    while page.coverage == LogCoverage::HasMore {
+        page = read_log(journal, &page.end).await;
     }
+    page.end
 }
 
 /// Each append has a commit of its own.
@@ -146,7 +145,7 @@ pub async fn position_of_another_history_is_outside_the_log(subject: &mut dyn Jo
     }
 }
 
-pub async fn trimming_keeps_the_marked_row_and_all_later_ones(subject: &mut dyn JournalSubject) {
+pub async fn trimming_keeps_young_rows_and_the_last_old_one(subject: &mut dyn JournalSubject) {
     let id = new_conversation_id();
     let journal = subject.journal();
     append_one_by_one(&*journal, id, 0..1).await;
@@ -154,14 +153,11 @@ pub async fn trimming_keeps_the_marked_row_and_all_later_ones(subject: &mut dyn 
     // SQLite needs two steps for these.
     append_one_by_one(&*journal, id, 1..140).await;
     let late = read_log_end(&*journal).await;
-    append_one_by_one(&*journal, id, 140..141).await;
 
-    let mut of_other_history = late.clone();
-    of_other_history.0.values_mut().for_each(|mark| mark.token += 1);
-    trim_log(&*journal, &of_other_history).await;
+    assert_eq!(journal.trim_commit_log(Duration::from_secs(3_600)).await, Ok(false));
     assert_eq!(read_log(&*journal, &early).await.coverage, LogCoverage::ReachesEnd);
 
-    trim_log(&*journal, &late).await;
+    while journal.trim_commit_log(Duration::ZERO).await.expect("writable") {}
     drop(journal);
     subject.shut_down_and_reopen_journal(JournalShutdown::Abrupt).await;
     let journal = subject.journal();
@@ -169,7 +165,7 @@ pub async fn trimming_keeps_the_marked_row_and_all_later_ones(subject: &mut dyn 
         assert_eq!(read_log(&*journal, &trimmed).await.coverage, LogCoverage::Outside);
     }
 
-    append_one_by_one(&*journal, id, 141..142).await;
+    append_one_by_one(&*journal, id, 140..142).await;
     let page = read_log(&*journal, &late).await;
     assert_eq!(page.entries, [log_entry(id, 140, 142, CommitKind::PlainMessages)]);
 }

@@ -86,13 +86,10 @@ impl CommitLogModel {
         LogPosition(tracks.filter_map(|(track, rows)| Some((track, rows.back()?.mark))).collect())
     }
 
-    /// Needs only one step, so it always returns `false`.
-    pub fn trim_track(&mut self, track: u16, mark: LogMark) -> bool {
-        if let Some(rows) = self.tracks.get_mut(usize::from(track))
-            && let Some(marked_index) = rows.iter().position(|row| row.mark == mark)
-        {
-            rows.drain(..marked_index);
+    /// Deletes all rows but the last of each track, as if an hour had passed.
+    pub fn trim_all_tracks(&mut self) {
+        for rows in &mut self.tracks {
+            rows.drain(..rows.len().saturating_sub(1));
         }
-        false
     }
 }

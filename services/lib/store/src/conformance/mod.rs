@@ -30,8 +30,7 @@ pub use claims::{
 pub use commit_log::{
     log_leaves_out_rejected_appends_and_other_writes, log_names_each_commit_with_its_kind,
     logged_events_can_be_read_at_once, long_log_is_read_in_pages,
-    position_of_another_history_is_outside_the_log,
-    trimming_keeps_the_marked_row_and_all_later_ones,
+    position_of_another_history_is_outside_the_log, trimming_keeps_young_rows_and_the_last_old_one,
 };
 pub use conversation_lists::{
     agent_list_has_current_and_optionally_resolved, changed_conversations_are_paged_by_change_time,
@@ -137,7 +136,7 @@ macro_rules! journal_conformance {
             logged_events_can_be_read_at_once,
             long_log_is_read_in_pages,
             position_of_another_history_is_outside_the_log,
-            trimming_keeps_the_marked_row_and_all_later_ones,
+            trimming_keeps_young_rows_and_the_last_old_one,
             all_data_survives_orderly_close,
             all_data_survives_crash,
             answered_appends_survive_crash,

@@ -87,6 +87,7 @@ CREATE TABLE pending_erasures (
 CREATE TABLE commit_log (
     number bigint NOT NULL,
     token bigint NOT NULL,
+    written_at bigint NOT NULL,
     track smallint NOT NULL,
     entries bytea NOT NULL,
     PRIMARY KEY (track, number)
@@ -246,11 +247,11 @@ BEGIN
     END LOOP;
 
     -- This statement takes a new snapshot, so it sees the row of the track's previous holder.
-    INSERT INTO commit_log (track, number, token, entries)
+    INSERT INTO commit_log (track, number, token, written_at, entries)
     VALUES (own_track,
         coalesce((SELECT l.number FROM commit_log l WHERE l.track = own_track
             ORDER BY l.number DESC LIMIT 1), 0) + 1,
-        (random() * 2 ^ 52)::bigint, log_entries);
+        (random() * 2 ^ 52)::bigint, extract(epoch FROM now())::bigint, log_entries);
 END $$;
 
 -- The bytes of uploaded files.

@@ -8,10 +8,11 @@ use crate::log_rows::{
 };
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;
-use frontdesk_core::commit_log::{LogMark, LogPage, LogPosition};
+use frontdesk_core::commit_log::{LogPage, LogPosition};
+use std::time::Duration;
 use tokio_postgres::Row;
 
-/// One step of trimming deletes a few megabytes at most, and no append waits for it.
+/// One step of trimming deletes a few megabytes of each track at most, and no append waits for it.
 const MAX_TRIMMED_ROWS: i64 = 1_024;
 
 /// `ends` steps from the last row of one track to that of the next lower one. Each track is joined
@@ -36,41 +37,28 @@ const SELECT_LOG_PAGE: &str = "WITH RECURSIVE ends AS (
         FROM commit_log WHERE track = t.track AND number > t.marked_number
             AND number <= least(t.marked_number, t.number) + $3::bigint
     ) AS f ON f.earlier_bytes < $4::bigint";
-/// Returns whether the step was full. Processes that trim at the same time lock the rows in the
-/// same order, and all but the first then find them gone.
-const DELETE_OLDEST_ROWS: &str = "WITH oldest AS (
-        SELECT number FROM commit_log WHERE track = $1 ORDER BY number LIMIT 1),
-    deleted AS (
-        DELETE FROM commit_log WHERE track = $1 AND number >= (SELECT number FROM oldest)
-            AND number < least($2, (SELECT number FROM oldest) + $4)
-            AND EXISTS (SELECT FROM commit_log WHERE track = $1 AND number = $2 AND token = $3)
+/// Looks at the first `$2` rows of each track. Processes that trim at the same time lock the rows
+/// in the order of their places, and all but the first then find them gone.
+const DELETE_OLDEST_ROWS: &str = "WITH deleted AS (
+        DELETE FROM commit_log WHERE ctid = ANY(ARRAY(
+            SELECT place FROM generate_series(0, (SELECT max(track) FROM commit_log)) AS t (track),
+            LATERAL (SELECT place, number,
+                    max(number) FILTER (WHERE age >= $1::bigint) OVER () AS kept
+                FROM (SELECT ctid AS place, number,
+                        abs(extract(epoch FROM now())::bigint - written_at) AS age
+                    FROM commit_log WHERE track = t.track ORDER BY number LIMIT $2::bigint
+                ) AS oldest) AS candidates
+            WHERE number < kept))
         RETURNING 1)
-    SELECT count(*) = $4 FROM deleted";
+    SELECT count(*) > 0 FROM deleted";
 
 pub(super) async fn read_commit_log(
     pool: &PostgresPool,
     after: &LogPosition,
 ) -> Result<LogPage, StatementError> {
-    let (tracks, database_run) = read_tracks(pool, after, MAX_TRACK_ROWS).await?;
-    Ok(build_log_page(after, &tracks, database_run))
-}
-
-pub(super) async fn read_commit_log_end(
-    pool: &PostgresPool,
-) -> Result<LogPosition, StatementError> {
-    let (tracks, _) = read_tracks(pool, &LogPosition::default(), 0).await?;
-    Ok(LogPosition(tracks.iter().map(|track| (track.track, track.last_row)).collect()))
-}
-
-/// Also returns the run of the database.
-async fn read_tracks(
-    pool: &PostgresPool,
-    after: &LogPosition,
-    max_rows: u32,
-) -> Result<(Vec<TrackExcerpt>, u64), StatementError> {
     let marked_tracks: Vec<i16> = after.0.keys().map(|track| track.cast_signed()).collect();
     let numbers: Vec<i64> = after.0.values().map(|mark| mark.number.cast_signed()).collect();
-    let max_rows = i64::from(max_rows);
+    let max_rows = i64::from(MAX_TRACK_ROWS);
     let max_bytes = i64::from(MAX_TRACK_BYTES);
     let mut rows = pool
         .query_rows(SELECT_LOG_PAGE, &[&marked_tracks, &numbers, &max_rows, &max_bytes])
@@ -81,7 +69,7 @@ async fn read_tracks(
     let track_of = |row: &Row| row.get::<_, Option<i16>>(1);
     rows.sort_by_key(|row| (track_of(row), row.get::<_, Option<i64>>(5)));
     let tracks = rows.chunk_by(|a, b| track_of(a) == track_of(b)).filter_map(excerpt_from_rows);
-    Ok((tracks.collect(), database_run))
+    Ok(build_log_page(after, &Vec::from_iter(tracks), database_run))
 }
 
 /// `None` for the row that stands for an empty log.
@@ -102,13 +90,9 @@ fn excerpt_from_rows(rows: &[Row]) -> Option<TrackExcerpt> {
 
 pub(super) async fn trim_commit_log(
     pool: &PostgresPool,
-    track: u16,
-    mark: LogMark,
+    age: Duration,
 ) -> Result<bool, StatementError> {
-    let track = track.cast_signed();
-    let number = mark.number.cast_signed();
-    let token = mark.token.cast_signed();
-    let result =
-        pool.query_row(DELETE_OLDEST_ROWS, &[&track, &number, &token, &MAX_TRIMMED_ROWS]).await?;
+    let seconds = age.as_secs().cast_signed();
+    let result = pool.query_row(DELETE_OLDEST_ROWS, &[&seconds, &MAX_TRIMMED_ROWS]).await?;
     Ok(result.is_some_and(|row| row.get(0)))
 }

@@ -37,7 +37,7 @@ use append_statement::BatchAppender;
 use async_trait::async_trait;
 use column_values::{epoch_from_column, epoch_to_column};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{LogMark, LogPage, LogPosition};
+use frontdesk_core::commit_log::{LogPage, LogPosition};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
@@ -181,12 +181,8 @@ impl Journal for PostgresJournal {
         Ok(log_statements::read_commit_log(&self.pool, after).await?)
     }
 
-    async fn read_commit_log_end(&self) -> Result<LogPosition, JournalError> {
-        Ok(log_statements::read_commit_log_end(&self.pool).await?)
-    }
-
-    async fn trim_commit_log(&self, track: u16, mark: LogMark) -> Result<bool, JournalError> {
-        Ok(log_statements::trim_commit_log(&self.long_query_pool, track, mark).await?)
+    async fn trim_commit_log(&self, age: Duration) -> Result<bool, JournalError> {
+        Ok(log_statements::trim_commit_log(&self.long_query_pool, age).await?)
     }
 
     async fn add_pending_erasures(

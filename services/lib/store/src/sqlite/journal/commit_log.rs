@@ -9,25 +9,25 @@ use crate::log_rows::{
 };
 use frontdesk_core::commit_log::{LogMark, LogPage, LogPosition};
 use rusqlite::{Connection, OptionalExtension as _, Row, params};
+use std::time::Duration;
 
-pub(super) const ONLY_TRACK: u16 = 0;
+const ONLY_TRACK: u16 = 0;
 /// The file never loses a commit while the process that reads it goes on.
 const DATABASE_RUN: u64 = 0;
 /// Appends wait for one step of trimming, which overwrites about 1 MiB at full load.
 const MAX_TRIMMED_ROWS: i64 = 128;
 
 /// SQLite gives the row the highest number plus one, and trimming never deletes the last row.
-const INSERT_ROW: &str =
-    "INSERT INTO commit_log (token, entries) VALUES (random() & 0xFFFFFFFFFFFFF, ?1)";
+const INSERT_ROW: &str = "INSERT INTO commit_log (token, written_at, entries)
+    VALUES (random() & 0xFFFFFFFFFFFFF, unixepoch(), ?1)";
 const SELECT_LAST_NUMBER: &str = "SELECT coalesce(max(number), 0) FROM commit_log";
 const SELECT_MARK: &str = "SELECT number, token FROM commit_log WHERE number = ?1";
 const SELECT_FOLLOWING_ROWS: &str = "SELECT number, token, entries FROM commit_log
     WHERE number > ?1 AND number <= ?2 ORDER BY number LIMIT ?3";
-const DELETE_OLDEST_ROWS: &str = "DELETE FROM commit_log
-    WHERE number < min(?1, (SELECT min(number) FROM commit_log) + ?3)
-        AND EXISTS (SELECT 1 FROM commit_log WHERE number = ?1 AND token = ?2)";
-const SELECT_TRIMMABLE_ROW: &str = "SELECT 1 FROM commit_log
-    WHERE number < ?1 AND EXISTS (SELECT 1 FROM commit_log WHERE number = ?1 AND token = ?2)";
+const SELECT_FIRST_KEPT_NUMBER: &str = "SELECT max(number)
+    FROM (SELECT number, written_at FROM commit_log ORDER BY number LIMIT ?2 OFFSET 1)
+    WHERE abs(unixepoch() - written_at) >= ?1";
+const DELETE_EARLIER_ROWS: &str = "DELETE FROM commit_log WHERE number < ?1";
 
 /// Returns the number of the new row.
 pub(super) fn insert_log_row(connection: &Connection, entries: &[u8]) -> rusqlite::Result<i64> {
@@ -37,14 +37,6 @@ pub(super) fn insert_log_row(connection: &Connection, entries: &[u8]) -> rusqlit
 /// 0 if the log is empty.
 pub(super) fn load_last_log_number(connection: &Connection) -> rusqlite::Result<i64> {
     connection.query_row(SELECT_LAST_NUMBER, [], |row| row.get(0))
-}
-
-pub(super) fn read_log_end(
-    connection: &Connection,
-    last_number: i64,
-) -> rusqlite::Result<LogPosition> {
-    let last_row = find_mark(connection, last_number)?;
-    Ok(LogPosition(last_row.into_iter().map(|mark| (ONLY_TRACK, mark)).collect()))
 }
 
 pub(super) fn read_log_page(
@@ -92,12 +84,15 @@ fn mark_from_row(row: &Row<'_>) -> rusqlite::Result<LogMark> {
     Ok(mark_from_columns(row.get(0)?, row.get(1)?))
 }
 
-pub(super) fn delete_oldest_rows(connection: &Connection, mark: LogMark) -> rusqlite::Result<()> {
-    let values = [mark.number.cast_signed(), mark.token.cast_signed(), MAX_TRIMMED_ROWS];
-    connection.prepare_cached(DELETE_OLDEST_ROWS)?.execute(values).map(drop)
+/// The row before which the next step of trimming ends. `None` if there is nothing to delete.
+pub(super) fn find_first_kept_number(
+    connection: &Connection,
+    age: Duration,
+) -> rusqlite::Result<Option<i64>> {
+    let values = [age.as_secs().cast_signed(), MAX_TRIMMED_ROWS];
+    connection.prepare_cached(SELECT_FIRST_KEPT_NUMBER)?.query_row(values, |row| row.get(0))
 }
 
-pub(super) fn has_rows_to_trim(connection: &Connection, mark: LogMark) -> rusqlite::Result<bool> {
-    let values = [mark.number.cast_signed(), mark.token.cast_signed()];
-    connection.prepare_cached(SELECT_TRIMMABLE_ROW)?.exists(values)
+pub(super) fn delete_rows_before(connection: &Connection, number: i64) -> rusqlite::Result<()> {
+    connection.prepare_cached(DELETE_EARLIER_ROWS)?.execute([number]).map(drop)
 }

@@ -147,8 +147,8 @@ impl GroupTransaction<'_> {
                         conversations,
                     )?;
                 }
-                NonAppendWrite::TrimLog(mark) => {
-                    commit_log::delete_oldest_rows(self.connection, *mark)?;
+                NonAppendWrite::TrimLog(number) => {
+                    commit_log::delete_rows_before(self.connection, *number)?;
                 }
                 NonAppendWrite::AfterCommit(_) => {}
             },

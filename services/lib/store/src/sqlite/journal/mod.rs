@@ -46,7 +46,7 @@ use crate::statement_kind::StatementKind;
 use async_trait::async_trait;
 use checkpoint::{CheckpointLimits, CheckpointThread};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{LogMark, LogPage, LogPosition};
+use frontdesk_core::commit_log::{LogPage, LogPosition};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
@@ -312,19 +312,13 @@ impl Journal for SqliteJournal {
         self.run_on_reader_thread(sqlite_step!(reads "journal_read_log"), read).await
     }
 
-    async fn read_commit_log_end(&self) -> Result<LogPosition, JournalError> {
-        let last_number = self.tail.read().last_log_number;
-        let read = move |c: &mut Connection| commit_log::read_log_end(c, last_number);
-        self.run_on_reader_thread(sqlite_step!(reads "journal_read_log"), read).await
-    }
+    async fn trim_commit_log(&self, age: Duration) -> Result<bool, JournalError> {
+        let read = move |c: &mut Connection| commit_log::find_first_kept_number(c, age);
+        let found = self.run_on_reader_thread(sqlite_step!(reads "journal_read_log"), read).await?;
+        let Some(number) = found else { return Ok(false) };
 
-    async fn trim_commit_log(&self, track: u16, mark: LogMark) -> Result<bool, JournalError> {
-        if track != commit_log::ONLY_TRACK {
-            return Ok(false);
-        }
-        self.submit_non_append_write(NonAppendWrite::TrimLog(mark)).await?;
-        let read = move |c: &mut Connection| commit_log::has_rows_to_trim(c, mark);
-        self.run_on_reader_thread(sqlite_step!(reads "journal_read_log"), read).await
+        self.submit_non_append_write(NonAppendWrite::TrimLog(number)).await?;
+        Ok(true)
     }
 
     async fn add_pending_erasures(

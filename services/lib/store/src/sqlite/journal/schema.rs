@@ -93,6 +93,7 @@ CREATE TABLE pending_erasures (
 CREATE TABLE commit_log (
     number INTEGER PRIMARY KEY,
     token INTEGER NOT NULL,
+    written_at INTEGER NOT NULL,
     entries BLOB NOT NULL
 );
 ";

@@ -5,7 +5,6 @@ use crate::journal::{
 };
 use crate::sql_common;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::LogMark;
 use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
 use frontdesk_proto::convert::encode_summary;
@@ -53,8 +52,8 @@ pub(super) enum NonAppendWrite {
     AddPendingErasures(Vec<PendingErasure>),
     RemovePendingErasures(Vec<ConversationId>),
     DeleteErased(Vec<ConversationId>),
-    /// Deletes a few of the rows before this one from the commit log.
-    TrimLog(LogMark),
+    /// Deletes the rows before this number from the commit log.
+    TrimLog(i64),
     AfterCommit(PostCommitWork),
 }
 
