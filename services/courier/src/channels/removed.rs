@@ -20,7 +20,7 @@ pub(super) async fn fail_waiting_answers(
 ) -> Result<(), ApiError> {
     let Some(channel) = subscriber.strip_prefix(&subscriber_name("")) else { return Ok(()) };
     let after_all_timers = context.clock.now() + CHANNEL_PATIENCE + CHANNEL_PATIENCE;
-    let due = context.store.list_due_cursors(site, subscriber, None, after_all_timers, u32::MAX);
+    let due = context.store.list_due_cursors(site, subscriber, after_all_timers, u32::MAX);
     for cursor in due.await? {
         fail_answers(context, channel, cursor.conversation, cursor.seq).await?;
     }

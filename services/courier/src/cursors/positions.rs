@@ -34,6 +34,22 @@ const DATABASE_RUN: &str = "/*sqlite 0*/
 const IS_CLAIMED_IN_RUN: &str = "generation = $1 AND NOT is_closed AND database_run =";
 /// Two couriers that claim at the same time choose the same generation, and one must try again.
 const MAX_CLAIM_ATTEMPTS: u32 = 8;
+/// The object of the statements that find no row when their claim is lost.
+const OPEN_CLAIM: &str = "claim";
+
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum ClaimError {
+    /// Another courier has closed the claim, or the database has restarted. Nothing was stored, and
+    /// the caller's memory may be outdated.
+    Lost,
+    Store(DeskStoreError),
+}
+
+impl From<DeskStoreError> for ClaimError {
+    fn from(error: DeskStoreError) -> Self {
+        if error == DeskStoreError::Missing(OPEN_CLAIM) { Self::Lost } else { Self::Store(error) }
+    }
+}
 
 /// The right to store the position and the cursors of some shards.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,14 +97,11 @@ impl CourierStore {
 
     /// A claim of no shards only closes the `previous` one. Returns where the shards continue.
     /// Those that no courier has had begin with the log.
-    ///
-    /// # Errors
-    /// `Missing` if the caller has lost its `previous` claim, so that its memory may be outdated.
     pub(crate) async fn claim_shards(
         &self,
         shards: &ShardEpochs,
         previous: Option<ShardClaim>,
-    ) -> StoreResult<(ShardClaim, Vec<ShardGroup>)> {
+    ) -> Result<(ShardClaim, Vec<ShardGroup>), ClaimError> {
         let mut attempts = 1;
         let generation = loop {
             match self.insert_claim(shards, previous).await {
@@ -141,7 +154,7 @@ impl CourierStore {
                 "UPDATE stream_positions SET is_closed = true WHERE {IS_CLAIMED_IN_RUN} {DATABASE_RUN}",
                 claim.generation,
             );
-            close.or_missing("claim")
+            close.or_missing(OPEN_CLAIM)
         }));
         statements.push(sql!(
             "UPDATE stream_positions SET is_closed = true WHERE generation = ANY($1)",
@@ -161,15 +174,12 @@ impl CourierStore {
     }
 
     /// Stores the cursors that wait, removes the rows of the others, and moves the position.
-    ///
-    /// # Errors
-    /// `Missing` if the claim is lost. Nothing is stored then.
     pub(crate) async fn save_progress(
         &self,
         claim: ShardClaim,
         position: Option<&StreamPosition>,
         cursors: Vec<(CursorKey<'_>, &SubscriberCursor)>,
-    ) -> StoreResult<()> {
+    ) -> Result<(), ClaimError> {
         let update = sql!(
             "UPDATE stream_positions
             SET log_position = coalesce($2, log_position), read_at = coalesce($3, read_at)
@@ -178,9 +188,10 @@ impl CourierStore {
             position.map(|position| as_json(&position.log)),
             position.map(|position| position.read_at),
         );
-        let mut statements = vec![update.or_missing("claim")];
+        let mut statements = vec![update.or_missing(OPEN_CLAIM)];
         statements.extend(build_cursor_changes(cursors));
-        self.transaction(statements).await.map(drop)
+        self.transaction(statements).await?;
+        Ok(())
     }
 }
 

@@ -29,7 +29,9 @@ CREATE TABLE cursors (
     FOREIGN KEY (site, subscriber) REFERENCES subscriptions (site, name) ON DELETE CASCADE
 ) /*sqlite WITHOUT ROWID*/ /*postgres WITH (vacuum_truncate = false)*/;
 
-CREATE INDEX cursors_by_time ON cursors (due_at) WHERE due_at IS NOT NULL;
+-- With a plain column, PostgreSQL would also use this index to find the first cursor of one
+-- subscriber, and pass over the backlogs of all others.
+CREATE INDEX cursors_by_time ON cursors ((due_at + 0)) WHERE due_at IS NOT NULL;
 CREATE INDEX due_cursors ON cursors (site, subscriber, due_at) WHERE due_at IS NOT NULL;
 CREATE INDEX failed_cursors ON cursors (site, subscriber, failing_since)
     WHERE failing_since IS NOT NULL;

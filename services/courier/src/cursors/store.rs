@@ -118,43 +118,93 @@ impl CourierStore {
         Ok(found)
     }
 
-    /// The sites and names of the subscribers that have a cursor which became due in this period.
+    /// The sites and names of the subscribers that have a due cursor. It reads one row of each
+    /// subscriber, however long its backlog is.
     pub(crate) async fn list_due_subscribers(
+        &self,
+        now: Timestamp,
+    ) -> StoreResult<Vec<(SiteId, String)>> {
+        let select = sql!(
+            "SELECT site, name FROM subscriptions AS s
+            WHERE (SELECT due_at FROM {DUE_CURSORS} WHERE site = s.site AND subscriber = s.name
+                AND due_at IS NOT NULL ORDER BY due_at LIMIT 1) <= $1",
+            now,
+        );
+        self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await
+    }
+
+    /// Those that have a cursor which became due in this period. It reads only these cursors,
+    /// however many sites there are.
+    pub(crate) async fn list_newly_due_subscribers(
         &self,
         from: Timestamp,
         now: Timestamp,
     ) -> StoreResult<Vec<(SiteId, String)>> {
         let select = sql!(
             "SELECT DISTINCT site, subscriber FROM cursors /*sqlite INDEXED BY cursors_by_time*/
-            WHERE due_at >= $1 AND due_at <= $2",
+            WHERE due_at IS NOT NULL AND due_at + 0 >= $1 AND due_at + 0 <= $2",
             from,
             now,
         );
         self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await
     }
 
-    /// The cursors of these shards, or of all, that are due by `until`. The oldest comes first.
+    /// The cursors that are due by `until`. The oldest comes first.
     pub(crate) async fn list_due_cursors(
         &self,
         site: &SiteId,
         name: &str,
-        shards: Option<&BTreeSet<ShardId>>,
         until: Timestamp,
         limit: u32,
     ) -> StoreResult<Vec<SubscriberCursor>> {
-        // On SQLite a list would run the statement once for each shard, so each gets one character.
-        let is_wanted = |shard| shards.is_none_or(|shards| shards.contains(&shard));
-        let marks = String::from_iter(ShardId::all().map(|s| if is_wanted(s) { 'x' } else { '-' }));
         let select = sql!(
             "SELECT {CURSOR_COLUMNS} FROM {DUE_CURSORS} WHERE {OF_SUBSCRIBER} AND due_at <= $3
-            AND substr($5::text, shard::integer + 1, 1) = 'x' ORDER BY due_at LIMIT $4",
+            ORDER BY due_at LIMIT $4",
             site,
             name,
             until,
             limit,
-            marks,
         );
         self.fetch_all(select, read_cursor).await
+    }
+
+    /// Like `list_due_cursors`, but with one statement for several subscribers, of which each has a
+    /// site, a name and a limit. Returns one list for each of them.
+    pub(crate) async fn list_due_cursors_in_shards(
+        &self,
+        subscribers: &[(&SiteId, &str, u32)],
+        shards: &BTreeSet<ShardId>,
+        until: Timestamp,
+    ) -> StoreResult<Vec<Vec<SubscriberCursor>>> {
+        // On SQLite a list would run the statement once for each shard, so each gets one character.
+        let marks =
+            String::from_iter(ShardId::all().map(|s| if shards.contains(&s) { 'x' } else { '-' }));
+        let select = sql!(
+            "/*postgres SELECT c.* FROM (SELECT unnest($1::text[]) AS site,
+                unnest($2::text[]) AS subscriber, unnest($3::bigint[]) AS max_rows) AS k,
+            LATERAL (*/
+            SELECT site, subscriber, {CURSOR_COLUMNS} FROM {DUE_CURSORS}
+            WHERE /*sqlite {OF_SUBSCRIBER}*/
+                /*postgres site = k.site AND subscriber = k.subscriber*/
+                AND due_at <= $4 AND substr($5::text, shard::integer + 1, 1) = 'x'
+            ORDER BY due_at LIMIT /*sqlite $3*/ /*postgres k.max_rows) AS c*/",
+            as_list(subscribers.iter().map(|(site, _, _)| *site)),
+            as_list(subscribers.iter().map(|(_, name, _)| *name)),
+            as_list(subscribers.iter().map(|(_, _, limit)| *limit)),
+            until,
+            marks,
+        );
+        let rows: Vec<(SiteId, String, SubscriberCursor)> =
+            self.fetch_all(select, |row| Ok((row.read()?, row.read()?, read_cursor(row)?))).await?;
+
+        let mut lists = vec![Vec::new(); subscribers.len()];
+        for (site, name, cursor) in rows {
+            if let Some(place) = subscribers.iter().position(|one| *one.0 == site && one.1 == name)
+            {
+                lists[place].push(cursor);
+            }
+        }
+        Ok(lists)
     }
 
     pub(crate) async fn count_cursors(

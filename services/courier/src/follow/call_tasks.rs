@@ -2,7 +2,7 @@
 
 use super::call::{PAUSE_AFTER_DEFECT, SubscriberCaller, postpone_cursor};
 use super::open_cursors::{CallResult, OpenCursors, PlannedCall};
-use super::stream_link::MAX_AGE_OF_PUSH;
+use super::pushed_events::MAX_AGE_OF_PUSH;
 use super::subscription::Subscription;
 use crate::cursors::records::SubscriberCursor;
 use frontdesk_core::cluster::shard::ShardId;

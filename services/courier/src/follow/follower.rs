@@ -1,13 +1,12 @@
 //! Starts and stops the tasks of the shards that this process owns, and passes pushes to the stream.
 
 use super::call::SubscriberCaller;
-use super::metrics::publish_backlog_gauges;
 use super::pages::PageReader;
 use super::pauses::FailureStreak;
 use super::site_catalog::SiteCatalog;
 use super::site_task::run_site;
-use super::stream_link::StreamLink;
-use super::stream_reader::{StreamDeps, follow_stream};
+use super::stream_link::{StreamDeps, StreamLink};
+use super::stream_reader::follow_stream;
 use super::subscriber::CourierJob;
 use crate::CourierContext;
 use frontdesk_core::cluster::shard::ShardId;
@@ -56,6 +55,7 @@ impl Follower {
             sites: Arc::new(SiteCatalog::new(context.store.clone(), jobs)),
             link: Arc::new(StreamLink::new(owned, context.clock.now())),
             caller: Arc::new(SubscriberCaller { context: context.clone(), pages }),
+            gauges: Arc::default(),
         };
         let endless_tasks = Supervisor::new();
         endless_tasks.spawn_restarting("courier.stream", with_clone(&deps, follow_stream));
@@ -105,13 +105,11 @@ impl Follower {
     }
 
     async fn publish_gauges(&self) {
-        let StreamDeps { context, sites, link, .. } = &self.deps;
+        let StreamDeps { context, sites, link, gauges, .. } = &self.deps;
         loop {
-            let owned =
-                sites.list_sites().into_iter().filter(|site| self.owns_site(&site.config.id));
-            let subscriptions = Vec::from_iter(owned.flat_map(|site| site.subscriptions.clone()));
-            publish_backlog_gauges(&subscriptions, &link.status.borrow(), context.clock.now());
-            drop(subscriptions);
+            gauges.keep_failing_sites(|id| self.owns_site(id) && sites.find_site(id).is_some());
+            let status = link.status.borrow().clone();
+            gauges.publish_gauges(status.current_at, &status.oldest_due, context.clock.now());
             sleep(GAUGE_INTERVAL).await;
         }
     }

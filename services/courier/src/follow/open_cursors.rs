@@ -456,16 +456,13 @@ impl OpenCursors {
         mut has_more: bool,
     ) {
         for row in rows {
-            let id = row.conversation;
-            if self.change_conversation(id).find_cursor(subscription.id).is_none() {
-                self.change_conversation(id).add_cursor(subscription, row.clone());
+            self.change_conversation(row.conversation);
+            let conversation = self.conversations.entry(row.conversation).or_default();
+            if conversation.find_cursor(subscription.id).is_none() {
+                conversation.add_cursor(subscription, row.clone());
             }
 
-            let Some(conversation) = self.conversations.get_mut(&id) else { continue };
-            let mut cursors = conversation.cursors.iter_mut();
-            let Some(open) = cursors.find(|open| open.subscription.id == subscription.id) else {
-                continue;
-            };
+            let Some(open) = conversation.find_cursor(subscription.id) else { continue };
             if open.is_running {
                 // The row must be read again after the call, because it has an order.
                 has_more |= row.revision != open.cursor.revision;

@@ -6,7 +6,10 @@ use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::Seq;
 use frontdesk_rpc::api::courier::{PushedCommit, PushedEvent};
 use std::sync::Arc;
+use std::time::Duration;
 
+/// Older events are read from the journal, because they may have been erased meanwhile.
+pub(super) const MAX_AGE_OF_PUSH: Duration = Duration::from_secs(2);
 /// Only a subscriber that is far behind would need more.
 const MAX_KEPT_EVENTS: usize = 64;
 

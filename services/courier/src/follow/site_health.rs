@@ -2,7 +2,7 @@
 //! whose task is paused, or which has no courier, shows as broken without any report.
 
 use super::site_catalog::FollowedSite;
-use crate::CourierContext;
+use super::stream_link::StreamDeps;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::health::{HealthSubject, ScheduledSuccess};
@@ -17,26 +17,28 @@ const USUAL_DELAY: Millis = Millis::from_secs(5);
 const KINDS_WITH_OWN_ENTRY: [&str; 4] = ["channel", "email", "voice", "webhook"];
 
 /// Fails if the stream or a conversation has waited or failed since before the previous check.
-/// `stream_current_at` is the last time at which this courier was up to date.
 pub(super) async fn report_site_health(
-    context: &CourierContext,
+    deps: &StreamDeps,
     site: &FollowedSite,
     previous_check: Timestamp,
-    stream_current_at: Timestamp,
 ) -> Result<(), ApiError> {
+    let context = &deps.context;
     let store = &context.store;
+    let stream_current_at = deps.link.status.borrow().current_at;
     let is_late = |at: Timestamp| at + USUAL_DELAY <= previous_check;
     let mut problem = is_late(stream_current_at).then(|| "new events cannot be read".to_owned());
 
+    let mut failing = Vec::new();
     for (name, delays) in store.list_subscriber_delays(&site.config.id).await? {
         let Some(subscription) = site.find_subscription(&name) else { continue };
-        *subscription.delays.lock() = delays;
+        failing.extend(delays.oldest_failure.map(|_| (subscription.profile.kind, delays)));
         let keeps_failing = delays.oldest_failure.is_some_and(|at| at <= previous_check)
             && !KINDS_WITH_OWN_ENTRY.contains(&subscription.profile.kind);
         if keeps_failing || delays.first_due_at.is_some_and(is_late) {
             problem.get_or_insert_with(|| format!("the subscriber {name} does not keep up"));
         }
     }
+    deps.gauges.set_failing_subscribers(&site.config.id, failing);
 
     let subject = HealthSubject::of_site(&site.config.id, HealthKind::Processing, "");
     let now = context.clock.now();

@@ -5,7 +5,7 @@ use super::pauses::{FailureStreak, with_jitter};
 use super::scans::{CONVERSATIONS_PER_PAGE, scan_next_page};
 use super::site_catalog::FollowedSite;
 use super::site_health::report_site_health;
-use super::stream_reader::StreamDeps;
+use super::stream_link::StreamDeps;
 use super::subscription::Subscription;
 use crate::cursors::records::{ScanStage, UnfinishedReplay};
 use frontdesk_core::ids::SiteId;
@@ -148,7 +148,7 @@ async fn advance_replay(
 
     if progress.stage == ScanStage::Listed {
         // The clock may have been set back since the lists ended.
-        let due = store.list_due_cursors(site, name, None, progress.reached.min(now), 1).await?;
+        let due = store.list_due_cursors(site, name, progress.reached.min(now), 1).await?;
         if due.is_empty() {
             store.save_replay_progress(site, name, number, None).await?;
             tracing::debug!(%site, subscriber = %name, "a replay has ended");
@@ -156,12 +156,13 @@ async fn advance_replay(
         return Ok(());
     }
 
-    let due = store.list_due_cursors(site, name, None, now, MAX_DUE_DURING_REPLAY).await?;
+    let due = store.list_due_cursors(site, name, now, MAX_DUE_DURING_REPLAY).await?;
     if due.len() < MAX_DUE_DURING_REPLAY as usize {
         let (conversations, next) = scan_next_page(context, site, from, progress).await?;
         let own = conversations.iter().filter(|one| one.site == *site);
         let rewinds = own.map(|one| (subscription.cursor_key(one.id), from));
-        store.rewind_cursors(rewinds.collect(), now).await?;
+        // After a slow scan, the search for newly due rows would have passed `now`.
+        store.rewind_cursors(rewinds.collect(), context.clock.now()).await?;
         store.save_replay_progress(site, name, number, Some(next)).await?;
     }
     Ok(())
@@ -175,8 +176,7 @@ async fn keep_reporting_health(deps: &StreamDeps, updates: SiteUpdates) {
     loop {
         let site = updates.borrow().clone();
         let now = context.clock.now();
-        let current_at = deps.link.status.borrow().current_at;
-        let report = report_site_health(context, &site, previous_check.min(now), current_at);
+        let report = report_site_health(deps, &site, previous_check.min(now));
         if let Err(error) = WorkCause::Periodic.apply_to(report).await {
             sleep(failures.record_failure("check", &error)).await;
             continue;

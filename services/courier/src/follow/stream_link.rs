@@ -1,19 +1,31 @@
 //! The part of the stream's reader that other tasks use. It outlasts a restart of the reader.
 
+use super::call::SubscriberCaller;
+use super::metrics::BacklogGauges;
+use super::pushed_events::MAX_AGE_OF_PUSH;
+use super::site_catalog::SiteCatalog;
+use crate::CourierContext;
 use crate::cursors::positions::ShardEpochs;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::api::courier::PushedCommit;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+use std::sync::Arc;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
 /// Further pushes are dropped, and the reader finds them in the log.
 const MAX_WAITING_COMMITS: usize = 8_192;
-/// Older events are read from the journal, because they may have been erased meanwhile.
-pub(super) const MAX_AGE_OF_PUSH: Duration = Duration::from_secs(2);
+
+#[derive(Clone)]
+pub(super) struct StreamDeps {
+    pub(super) context: CourierContext,
+    pub(super) sites: Arc<SiteCatalog>,
+    pub(super) link: Arc<StreamLink>,
+    pub(super) caller: Arc<SubscriberCaller>,
+    pub(super) gauges: Arc<BacklogGauges>,
+}
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct StreamStatus {

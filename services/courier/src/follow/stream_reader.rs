@@ -5,21 +5,21 @@
 //! 2. It stores its position, together with the cursors that still wait.
 //! 3. It reads the rows that have become due.
 //!
+//! One statement reads the due rows of many subscribers. A round in which nothing has moved only
+//! reads the log and looks for due rows.
+//!
 //! The steps never overlap with each other or with a push, so a saved state is always a whole one.
 //! Whenever its memory may be wrong, the reader forgets it and starts again from what is stored, just
 //! as another courier would after a crash.
 
-use super::call::SubscriberCaller;
 use super::call_tasks::CallTasks;
 use super::open_cursors::OpenCursors;
 use super::pauses::FailureStreak;
 use super::scans::{LATE_COMMIT_MARGIN, rewind_shards};
-use super::site_catalog::SiteCatalog;
-use super::stream_link::StreamLink;
+use super::stream_link::StreamDeps;
 use super::subscriber::WorkPlace;
 use super::subscription::Subscription;
-use crate::CourierContext;
-use crate::cursors::positions::{ShardClaim, ShardEpochs, StreamPosition};
+use crate::cursors::positions::{ClaimError, ShardClaim, ShardEpochs, StreamPosition};
 use crate::cursors::store::ROWS_PER_STEP;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::commit_log::{CommitKind, LogCoverage, LogEntry, MergedEntries};
@@ -47,14 +47,8 @@ const IDLE_SAVE_INTERVAL: Millis = Millis::from_secs(60);
 /// by its own clock. The complete search finds what that has missed.
 const DUE_SEARCH_OVERLAP: Millis = Millis::from_secs(3);
 const COMPLETE_DUE_SEARCH_INTERVAL: Duration = Duration::from_secs(60);
-
-#[derive(Clone)]
-pub(super) struct StreamDeps {
-    pub(super) context: CourierContext,
-    pub(super) sites: Arc<SiteCatalog>,
-    pub(super) link: Arc<StreamLink>,
-    pub(super) caller: Arc<SubscriberCaller>,
-}
+/// Each has a few hundred rows at most.
+const BACKLOGS_PER_READ: usize = 32;
 
 enum RoundError {
     /// The next round tries again.
@@ -71,11 +65,17 @@ impl From<ApiError> for RoundError {
 
 impl From<DeskStoreError> for RoundError {
     fn from(error: DeskStoreError) -> Self {
+        Self::Failed(error.into())
+    }
+}
+
+impl From<ClaimError> for RoundError {
+    fn from(error: ClaimError) -> Self {
         match error {
-            DeskStoreError::Missing("claim") => {
+            ClaimError::Lost => {
                 Self::Outdated(ApiError::unavailable("the stored position has changed its owner"))
             }
-            error => Self::Failed(error.into()),
+            ClaimError::Store(error) => error.into(),
         }
     }
 }
@@ -451,17 +451,16 @@ impl StreamReader {
         let Some(claimed) = &self.claimed else { return Ok(()) };
         let StreamDeps { context, sites, .. } = &self.deps;
         let now = context.clock.now();
-        let is_complete = Instant::now() >= self.next_complete_search;
-        let searched_until = if is_complete { Timestamp::ZERO } else { self.searched_due_until };
 
-        if is_complete {
-            // It may be too slow behind a huge backlog, and must not stop all timers then.
+        let due_subscribers = if Instant::now() >= self.next_complete_search {
+            let all = context.store.list_due_subscribers(now).await?;
             self.next_complete_search = Instant::now() + COMPLETE_DUE_SEARCH_INTERVAL;
-            self.searched_due_until = self.searched_due_until.max(now - LATE_COMMIT_MARGIN);
-        }
-
-        let from = searched_until.min(now) - DUE_SEARCH_OVERLAP;
-        for (site, name) in context.store.list_due_subscribers(from, now).await? {
+            all
+        } else {
+            let from = self.searched_due_until.min(now) - DUE_SEARCH_OVERLAP;
+            context.store.list_newly_due_subscribers(from, now).await?
+        };
+        for (site, name) in due_subscribers {
             let owns_site = claimed.shards.contains(&ShardId::of_site(&site));
             if let Some(site) = sites.find_site(&site)
                 && let Some(subscription) = site.find_subscription(&name)
@@ -472,14 +471,16 @@ impl StreamReader {
         }
         self.searched_due_until = now;
 
-        for (subscription, limit) in self.cursors.list_backlogs_with_room() {
-            let Subscription { site, profile, .. } = &*subscription;
-            let shards = Some(&claimed.shards);
-            let due =
-                context.store.list_due_cursors(site, &profile.name, shards, now, limit as u32);
-            let rows = due.await?;
-            let has_more = rows.len() >= limit;
-            self.cursors.add_due_rows(&subscription, rows, has_more);
+        for backlogs in self.cursors.list_backlogs_with_room().chunks(BACKLOGS_PER_READ) {
+            let wanted = Vec::from_iter(
+                backlogs.iter().map(|(one, limit)| (&one.site, &*one.profile.name, *limit as u32)),
+            );
+            let found =
+                context.store.list_due_cursors_in_shards(&wanted, &claimed.shards, now).await?;
+            for ((subscription, limit), rows) in backlogs.iter().zip(found) {
+                let has_more = rows.len() >= *limit;
+                self.cursors.add_due_rows(subscription, rows, has_more);
+            }
         }
         Ok(())
     }

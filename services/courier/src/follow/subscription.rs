@@ -1,7 +1,7 @@
 //! A subscriber of one site, as one courier knows it. It outlasts changes of the site's settings.
 
 use super::subscriber::{Subscriber, SubscriberProfile, WorkPlace};
-use crate::cursors::records::{CursorKey, SubscriberDelays};
+use crate::cursors::records::CursorKey;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
@@ -28,8 +28,6 @@ pub(super) struct Subscription {
     pub(super) call_permits: Semaphore,
     /// Shared by the subscribers of the site.
     pub(super) read_permits: Arc<Semaphore>,
-    /// As of the last check. Only the site's owner makes it.
-    pub(super) delays: Mutex<SubscriberDelays>,
     /// `None` after its removal.
     current: Mutex<Option<CurrentSubscriber>>,
 }
@@ -48,7 +46,6 @@ impl Subscription {
             profile,
             starts_at,
             read_permits,
-            delays: Mutex::default(),
             current: Mutex::new(Some((subscriber, config))),
         }
     }

@@ -97,7 +97,7 @@ async fn only_waiting_cursors_have_rows(desk: &mut CourierTestStore) {
     table.save(&[advanced.clone(), failed_cursor(2, 25, Some(40)), finished_cursor(1)]).await;
     assert_eq!(table.list_rows().await, [failed_cursor(2, 25, Some(40)), advanced]);
     for (site, name) in [("two", NAME), ("one", "search")] {
-        let others = desk.list_due_cursors(&site_id(site), name, None, time(99), 10).await;
+        let others = desk.list_due_cursors(&site_id(site), name, time(99), 10).await;
         assert_eq!(others, Ok(vec![due_cursor(1, 99)]));
     }
 }
@@ -159,11 +159,15 @@ async fn due_subscribers_are_found_by_period(desk: &mut CourierTestStore) {
         (11, 20, vec![("one", "search"), ("one", NAME)]),
         (21, 99, vec![("two", NAME)]),
     ] {
-        let mut found = desk.list_due_subscribers(time(from), time(now)).await.unwrap();
+        let mut found = desk.list_newly_due_subscribers(time(from), time(now)).await.unwrap();
         found.sort();
         let found = Vec::from_iter(found.iter().map(|(site, name)| (site.as_str(), name.as_str())));
         assert_eq!(found, expected, "from {from} to {now}");
     }
+
+    assert_eq!(desk.list_due_subscribers(time(9)).await, Ok(vec![]));
+    let due = desk.list_due_subscribers(time(19)).await;
+    assert_eq!(due, Ok(vec![(site_id("one"), NAME.to_owned())]));
 }
 
 async fn due_cursors_are_found_by_shards_and_the_oldest_comes_first(desk: &mut CourierTestStore) {
@@ -173,16 +177,18 @@ async fn due_cursors_are_found_by_shards_and_the_oldest_comes_first(desk: &mut C
     let shards = BTreeSet::from([1, 2, 4].map(shard_of));
     let other_shards = BTreeSet::from_iter(ShardId::all().filter(|one| !shards.contains(one)));
 
-    for (shards, limit, expected) in [
-        (None, 9, vec![2, 3, 1]),
-        (None, 2, vec![2, 3]),
-        (Some(&shards), 2, vec![2, 1]),
-        (Some(&other_shards), 9, vec![3]),
-    ] {
-        let due = desk.list_due_cursors(&table.site, NAME, shards, time(30), limit).await.unwrap();
-        let found = Vec::from_iter(due.iter().map(|one| one.conversation.as_uuid().as_u128()));
-        assert_eq!(found, expected);
-    }
+    let other_site = site_id("two");
+    table.save_for(&other_site, NAME, &[due_cursor(1, 5), due_cursor(2, 6)]).await;
+    let wanted = [(&other_site, NAME, 1), (&table.site, "search", 9), (&table.site, NAME, 2)];
+
+    let of_all = desk.list_due_cursors(&table.site, NAME, time(30), 2).await;
+    let of_shards = desk.list_due_cursors_in_shards(&wanted, &shards, time(30)).await;
+    let of_others = desk.list_due_cursors_in_shards(&wanted, &other_shards, time(30)).await;
+
+    assert_eq!(of_all, Ok(vec![due_cursor(2, 10), due_cursor(3, 20)]));
+    let of_own_site = vec![due_cursor(2, 10), due_cursor(1, 30)];
+    assert_eq!(of_shards, Ok(vec![vec![due_cursor(1, 5)], vec![], of_own_site]));
+    assert_eq!(of_others, Ok(vec![vec![], vec![], vec![due_cursor(3, 20)]]));
 }
 
 async fn failed_cursors_wait_until_they_are_resumed(desk: &mut CourierTestStore) {
@@ -271,7 +277,7 @@ async fn removal_needs_the_current_site_version_and_takes_all_cursors(desk: &mut
     desk.remove_subscription(site, NAME, 1).await.unwrap();
     // A courier may still finish a call of the removed subscriber.
     table.save(&[due_cursor(1, 10)]).await;
-    let due = desk.list_due_subscribers(time(0), time(99)).await;
+    let due = desk.list_newly_due_subscribers(time(0), time(99)).await;
     assert_eq!(due, Ok(vec![(site_id("two"), NAME.to_owned())]));
     assert_eq!(desk.list_subscriptions(site).await.map(|all| all.len()), Ok(1));
 }

@@ -1,12 +1,12 @@
 //! Tests how the positions in the commit log pass from one courier to the next.
 
 use super::fixture::{CursorTable, due_cursor, finished_cursor, time};
-use crate::cursors::positions::{ShardClaim, ShardEpochs, ShardGroup, StreamPosition};
+use crate::cursors::positions::{ClaimError, ShardClaim, ShardEpochs, ShardGroup, StreamPosition};
 use crate::store::{CourierStore, CourierTestStore};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::commit_log::{LogMark, LogPosition};
 use frontdesk_core::ids::Epoch;
-use frontdesk_desk_store::desk::{DeskStoreError, Row, StoreResult};
+use frontdesk_desk_store::desk::Row;
 use frontdesk_desk_store::sql;
 use futures::FutureExt as _;
 use futures::future::join_all;
@@ -21,8 +21,6 @@ frontdesk_desk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
     restart_of_the_database_ends_a_claim,
     only_an_open_claim_with_a_higher_epoch_supersedes_a_shard,
 );
-
-const LOST_CLAIM: DeskStoreError = DeskStoreError::Missing("claim");
 
 fn shards(numbers: &[u16]) -> BTreeSet<ShardId> {
     numbers.iter().map(|number| ShardId::new(*number).unwrap()).collect()
@@ -45,7 +43,7 @@ async fn take_over(store: &CourierStore, numbers: &[u16]) -> Vec<ShardGroup> {
     store.claim_shards(&epochs(numbers), None).await.unwrap().1
 }
 
-async fn save(store: &CourierStore, claim: ShardClaim, number: u64) -> StoreResult<()> {
+async fn save(store: &CourierStore, claim: ShardClaim, number: u64) -> Result<(), ClaimError> {
     store.save_progress(claim, Some(&position(number)), Vec::new()).await
 }
 
@@ -87,7 +85,7 @@ async fn closed_claim_stores_neither_cursors_nor_a_position(desk: &mut CourierTe
     let changes = Vec::from_iter(cursors.iter().map(|one| (table.key(one.conversation), one)));
     let saved = desk.save_progress(former, Some(&position(8)), changes).await;
 
-    assert_eq!(saved, Err(LOST_CLAIM));
+    assert_eq!(saved, Err(ClaimError::Lost));
     assert_eq!(table.list_rows().await, [due_cursor(1, 10)]);
     assert_eq!(take_over(desk, &[0]).await, [(shards(&[0]), position(7))]);
     assert_eq!(save(desk, neighbour, 8).await, Ok(()));
@@ -96,10 +94,10 @@ async fn closed_claim_stores_neither_cursors_nor_a_position(desk: &mut CourierTe
 async fn next_claim_closes_the_previous_one_and_fails_if_that_is_lost(desk: &mut CourierTestStore) {
     let first = claim(desk, &[0]).await;
     let (second, _) = desk.claim_shards(&epochs(&[1]), Some(first)).await.unwrap();
-    assert_eq!(save(desk, first, 7).await, Err(LOST_CLAIM));
+    assert_eq!(save(desk, first, 7).await, Err(ClaimError::Lost));
 
     let of_new_owner = claim(desk, &[1]).await;
-    assert_eq!(desk.claim_shards(&epochs(&[1, 2]), Some(second)).await, Err(LOST_CLAIM));
+    assert_eq!(desk.claim_shards(&epochs(&[1, 2]), Some(second)).await, Err(ClaimError::Lost));
     assert_eq!(save(desk, of_new_owner, 7).await, Ok(()));
 }
 
@@ -145,8 +143,8 @@ async fn restart_of_the_database_ends_a_claim(desk: &mut CourierTestStore) {
 
     desk.execute_sql("UPDATE stream_positions SET database_run = database_run - 1").await.unwrap();
 
-    assert_eq!(save(desk, owner, 9).await, Err(LOST_CLAIM));
-    assert_eq!(desk.claim_shards(&epochs(&[0, 1]), Some(owner)).await, Err(LOST_CLAIM));
+    assert_eq!(save(desk, owner, 9).await, Err(ClaimError::Lost));
+    assert_eq!(desk.claim_shards(&epochs(&[0, 1]), Some(owner)).await, Err(ClaimError::Lost));
 }
 
 async fn only_an_open_claim_with_a_higher_epoch_supersedes_a_shard(desk: &mut CourierTestStore) {

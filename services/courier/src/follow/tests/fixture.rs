@@ -66,7 +66,7 @@ impl TestJob {
     /// Leaves out stuck cursors.
     async fn list_rows(&self, site: &SiteId, name: &str) -> Vec<SubscriberCursor> {
         let end_of_time = Timestamp::from_millis(u64::MAX);
-        self.store.list_due_cursors(site, name, None, end_of_time, u32::MAX).await.unwrap()
+        self.store.list_due_cursors(site, name, end_of_time, u32::MAX).await.unwrap()
     }
 }
 
