@@ -146,8 +146,19 @@ impl SubscriberCaller {
     ) -> CallResult {
         let CourierContext { store, clock, .. } = &self.context;
         let conversation = cursor.conversation;
-        // The conversation has been deleted since, or a failover has taken all of its events back.
         if let ApiError::NotFound(_) = error {
+            let Ok(is_deleted) = store.is_conversation_deleted(conversation).await else {
+                return postpone_cursor(cursor, clock.now(), PAUSE_WHILE_UNAVAILABLE);
+            };
+            // A failover or a restore has taken all of its events back, so a retry would not help.
+            if !is_deleted {
+                tracing::warn!(
+                    event = "courier.conversation_missing",
+                    %conversation,
+                    subscriber = %subscription.profile.name,
+                    "the journal lacks a conversation that was not deleted, dropping its work"
+                );
+            }
             let cursor = SubscriberCursor { due_at: None, ..without_failure(cursor) };
             return CallResult { cursor, keeps_due_time: true, read_summary: None };
         }
