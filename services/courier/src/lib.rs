@@ -54,6 +54,7 @@ pub const COURIER_TABLES: &[FeatureTables] = &[
     email::received::store::TABLES,
     email::outgoing::store::TABLES,
     health::store::TABLES,
+    push::store::TABLES,
 ];
 pub const COURIER_SCHEMAS: &[Schema] = frontdesk_desk_store::schemas_of!(COURIER_TABLES);
 

@@ -5,11 +5,16 @@
 //! workspace needs none, so this subscriber holds its cursor back for 5 s while a connected agent
 //! may still react. A subscription is a row that refers to its sign-in, and ends with it.
 //!
+//! Events come again after a crash or a scan, and a device would ring for each repeat. So the
+//! subscriber records the last event for which the pushes of each occasion have left, and the
+//! planner leaves those out. Only a crash between a push and its record still repeats one.
+//!
 //! A locked phone soon loses its connection. An agent can therefore be on call, which is a flag in
 //! `presence`: it lengthens the grace period after a disconnect, and allows offers during it.
 
 mod protocol;
 mod sender;
+pub(crate) mod store;
 
 use crate::CourierContext;
 use crate::follow::{
@@ -20,7 +25,7 @@ use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{QueueId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_desk_core::push::{PushKey, PushRecipients};
-use frontdesk_desk_core::push_plan::{PlannedPush, PushOccasion, PushPlanner};
+use frontdesk_desk_core::push_plan::{PlannedPush, PushOccasion, PushPlanner, SentPush};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
@@ -42,6 +47,14 @@ const QUEUE_PUSH_INTERVAL: Duration = Duration::from_secs(60);
 const MAX_TEXT_CHARS: usize = 250;
 
 type AgentList = Arc<[Arc<AgentView>]>;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum PushResult {
+    Sent,
+    /// The recipients have had too many pushes lately.
+    HeldBack,
+    NoDevice,
+}
 
 impl CourierJob for PushJob {
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
@@ -86,34 +99,71 @@ impl Subscriber for PushSubscriber {
 impl PushSubscriber {
     async fn send_due_pushes(&self, batch: &EventBatch) -> Result<BatchOutcome, ApiError> {
         let site = &batch.site;
-        let agents = self.list_agents(&batch.site.id).await?;
-        let planner =
-            PushPlanner { site, summary: &batch.summary, agents: &agents, now: batch.now };
+        let id = batch.summary.id;
+        let agents = self.list_agents(&site.id).await?;
+        let planner = PushPlanner {
+            site,
+            summary: &batch.summary,
+            agents: &agents,
+            sent: &[],
+            now: batch.now,
+        };
         let mut plan = planner.plan_pushes(&batch.events);
+
         if !plan.pushes.is_empty() {
             // The batch may lack the staff's read position.
-            let call = self.context.sessions.read_conversation_summary(batch.summary.id, None);
-            let summary = call.await?;
-            plan = PushPlanner { summary: &summary, ..planner }.plan_pushes(&batch.events);
-        }
+            let summary = self.context.sessions.read_conversation_summary(id, None).await?;
+            let sent = self.context.store.list_sent_pushes(&site.id, id).await?;
+            let planner = PushPlanner { summary: &summary, sent: &sent, ..planner };
+            plan = planner.plan_pushes(&batch.events);
 
-        for push in &plan.pushes {
-            let has_device = self.send_push(batch, push).await?;
-            // An assignee without a device may be away for days.
-            let is_alert = matches!(push.occasion, PushOccasion::Alert(_));
-            if let PushRecipients::Agent(assignee) = push.recipients
-                && is_alert
-                && !has_device
-                && agents.iter().all(|agent| agent.id != assignee || agent.gateways.is_empty())
-            {
-                let recipients = PushRecipients::Queue(batch.summary.queue.clone());
-                self.send_push(batch, &PlannedPush { recipients, ..push.clone() }).await?;
+            // One record covers all pushes of an occasion, so it must wait for the last of them.
+            for occasion in self.send_pushes(batch, &plan.pushes, &agents).await? {
+                self.record_push(batch, planner.build_record(occasion, &batch.events, &plan)).await;
             }
         }
+
         Ok(BatchOutcome {
             cursor: plan.first_postponed.map_or(batch.last_seq(), |seq| Seq::new(seq.get() - 1)),
             next: plan.plan_again_at.map_or(NextCall::OnNewEvents, NextCall::At),
         })
+    }
+
+    /// Returns the occasions of the pushes that have left.
+    async fn send_pushes(
+        &self,
+        batch: &EventBatch,
+        pushes: &[PlannedPush],
+        agents: &[Arc<AgentView>],
+    ) -> Result<Vec<PushOccasion>, ApiError> {
+        let mut occasions = Vec::new();
+        for push in pushes {
+            let mut result = self.send_push(batch, push).await?;
+            // An assignee without a device may be away for days.
+            let is_alert = matches!(push.occasion, PushOccasion::Alert(_));
+            if let PushRecipients::Agent(assignee) = push.recipients
+                && is_alert
+                && result == PushResult::NoDevice
+                && agents.iter().all(|agent| agent.id != assignee || agent.gateways.is_empty())
+            {
+                let recipients = PushRecipients::Queue(batch.summary.queue.clone());
+                result = self.send_push(batch, &PlannedPush { recipients, ..push.clone() }).await?;
+            }
+
+            if result == PushResult::Sent && !occasions.contains(&push.occasion) {
+                occasions.push(push.occasion);
+            }
+        }
+        Ok(occasions)
+    }
+
+    /// A failure must not cause a retry, because that would certainly repeat the push.
+    async fn record_push(&self, batch: &EventBatch, sent: SentPush) {
+        let store = &self.context.store;
+        let recording = store.record_sent_push(&batch.site.id, batch.summary.id, sent, batch.now);
+        if let Err(error) = recording.await {
+            tracing::debug!(%error, "failed to record a push, a crash may repeat it");
+        }
     }
 
     async fn list_agents(&self, site: &SiteId) -> Result<AgentList, ApiError> {
@@ -158,10 +208,13 @@ impl PushSubscriber {
         is_due
     }
 
-    /// Returns whether the recipients have a device.
-    async fn send_push(&self, batch: &EventBatch, push: &PlannedPush) -> Result<bool, ApiError> {
+    async fn send_push(
+        &self,
+        batch: &EventBatch,
+        push: &PlannedPush,
+    ) -> Result<PushResult, ApiError> {
         if self.is_queue_resting(push) {
-            return Ok(true);
+            return Ok(PushResult::HeldBack);
         }
 
         let desk = &self.context.desk;
@@ -169,19 +222,21 @@ impl PushSubscriber {
         let devices = desk.list_push_subscriptions(site, push.recipients.clone(), batch.now);
         let devices = devices.await?;
         if devices.is_empty() {
-            return Ok(false);
+            return Ok(PushResult::NoDevice);
         }
 
         let payload = self.build_payload(batch, push).await?;
-        if self.take_turn(batch, push) {
-            let key = &self.key;
-            let topic = batch.summary.id.to_string();
-            let expires_at = push.expires_at;
-            let push = OutgoingPush { site: &batch.site, key, topic, expires_at, payload };
-            let deliveries = devices.iter().map(|to| self.job.deliver_push(&push, to));
-            futures::future::join_all(deliveries).await;
+        if !self.take_turn(batch, push) {
+            return Ok(PushResult::HeldBack);
         }
-        Ok(true)
+
+        let key = &self.key;
+        let topic = batch.summary.id.to_string();
+        let expires_at = push.expires_at;
+        let push = OutgoingPush { site: &batch.site, key, topic, expires_at, payload };
+        let deliveries = devices.iter().map(|to| self.job.deliver_push(&push, to));
+        futures::future::join_all(deliveries).await;
+        Ok(PushResult::Sent)
     }
 
     /// The workspace's service worker reads it, and adds a title in the device's language.

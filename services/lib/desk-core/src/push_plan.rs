@@ -13,7 +13,7 @@ use frontdesk_core::opening_hours::OpeningState;
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::time::{Millis, Timestamp};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// A connected agent has this long to react in the workspace. A connection alone proves nothing,
@@ -24,7 +24,8 @@ pub const PUSH_LIFETIME: Millis = Millis::from_mins(10);
 /// No event reports that the last agent of a queue has left.
 const WAITING_CHECK_INTERVAL: Millis = Millis::from_secs(30);
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
+/// The names are stored.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PushOccasion {
     Offer,
@@ -46,6 +47,15 @@ pub struct PlannedPush {
     pub expires_at: Timestamp,
 }
 
+/// The pushes of this occasion have left for the events of a conversation up to this one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct SentPush {
+    pub occasion: PushOccasion,
+    pub seq: Seq,
+    /// After a failover, a later event may take the `seq` of a lost one.
+    pub event_at: Timestamp,
+}
+
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct PushPlan {
     pub pushes: Vec<PlannedPush>,
@@ -58,6 +68,7 @@ pub struct PushPlanner<'a> {
     pub site: &'a SiteConfig,
     pub summary: &'a ConversationSummary,
     pub agents: &'a [Arc<AgentView>],
+    pub sent: &'a [SentPush],
     pub now: Timestamp,
 }
 
@@ -72,12 +83,15 @@ impl PushPlanner<'_> {
             plan.pushes.extend(self.waiting_push());
             // The timer of a live chat only looks for agents, again and again.
             plan.pushes.extend(self.alert_push(|_| !self.summary.phase.is_live()));
+            let ConversationSummary { head_seq, last_event_at, .. } = self.summary;
+            plan.pushes.retain(|push| !self.was_sent(push, *head_seq, *last_event_at));
         }
 
         for event in events {
             let mut pushes = self.pushes_for_event(event);
             pushes.extend(self.alert_push(|kind| may_raise_alert(event, kind)));
             pushes.retain(|push| push.expires_at > self.now && !plan.pushes.contains(push));
+            pushes.retain(|push| !self.was_sent(push, event.seq, event.at));
             let due_at = event.at + TIME_TO_REACT;
             if due_at > self.now && pushes.iter().any(|push| self.may_settle_itself(push)) {
                 (plan.first_postponed, plan.plan_again_at) = (Some(event.seq), Some(due_at));
@@ -93,6 +107,25 @@ impl PushPlanner<'_> {
             plan.plan_again_at = next_alert.into_iter().chain(self.alert_postponed_until()).min();
         }
         plan
+    }
+
+    /// The record to store when a push of the plan for these events has left. A timer's push counts
+    /// as caused by the last event.
+    pub fn build_record(
+        &self,
+        occasion: PushOccasion,
+        events: &[Event],
+        plan: &PushPlan,
+    ) -> SentPush {
+        let is_planned = |event: &&Event| plan.first_postponed.is_none_or(|seq| event.seq < seq);
+        let last = events.iter().rfind(is_planned).map(|event| (event.seq, event.at));
+        let (seq, event_at) = last.unwrap_or((self.summary.head_seq, self.summary.last_event_at));
+        SentPush { occasion, seq, event_at }
+    }
+
+    fn was_sent(&self, push: &PlannedPush, seq: Seq, event_at: Timestamp) -> bool {
+        let mut of_occasion = self.sent.iter().filter(|sent| sent.occasion == push.occasion);
+        of_occasion.any(|sent| seq <= sent.seq && event_at <= sent.event_at)
     }
 
     fn alert_push(&self, is_new: impl Fn(AlertKind) -> bool) -> Option<PlannedPush> {

@@ -16,7 +16,18 @@ fn plan_at(secs: u64, chat: &Conversation, events: &[Event], ann: Option<AgentSt
     let agents: Vec<Arc<AgentView>> = Vec::from_iter(ann.map(|s| agent_view(ANN, 3, 0, s).into()));
     let summary = &chat.summary();
     let now = at_secs(secs);
-    PushPlanner { site: &site, summary, agents: &agents, now }.plan_pushes(events)
+    PushPlanner { site: &site, summary, agents: &agents, sent: &[], now }.plan_pushes(events)
+}
+
+/// Plans for `first`, records those pushes, and then plans for `second`. Nobody is connected.
+fn plan_after(secs: u64, chat: &Conversation, first: &[Event], second: &[Event]) -> PushPlan {
+    let mut site = SiteConfig::default();
+    site.queues[0].id = queue_id("sales");
+    let summary = &chat.summary();
+    let planner = PushPlanner { site: &site, summary, agents: &[], sent: &[], now: at_secs(secs) };
+    let plan = planner.plan_pushes(first);
+    let record = planner.build_record(plan.pushes[0].occasion, first, &plan);
+    PushPlanner { sent: &[record], ..planner }.plan_pushes(second)
 }
 
 fn occasions(plan: &PushPlan) -> Vec<PushOccasion> {
@@ -50,6 +61,27 @@ fn messages_cause_one_push_unless_the_agent_reacts_or_they_are_old() {
     assert_eq!(plan_at(720, &chat, &events, None), PushPlan::default());
     chat.run_command(&agent_origin(ANN), &send_command("answer", "Hi"), 123);
     assert_eq!(plan_at(125, &chat, &events, online), PushPlan::default());
+}
+
+#[test]
+fn recorded_push_is_not_repeated_but_new_events_get_theirs() {
+    let mut chat = conversation_with_ann();
+    let send = |id| chat.try_command(&visitor_origin(), &send_command(id, id), 120).unwrap().events;
+    let [first, second] = ["first", "second"].map(send);
+    let both = [first.clone(), second.clone()].concat();
+    let after_failover = [Event { at: at_secs(125), ..first[0].clone() }];
+
+    assert_eq!(occasions(&plan_after(130, &chat, &both, &first)), []);
+    assert_eq!(occasions(&plan_after(130, &chat, &both, &second)), []);
+    assert_eq!(occasions(&plan_after(130, &chat, &first, &both)), [PushOccasion::Message]);
+    let replaced = plan_after(130, &chat, &first, &after_failover);
+    assert_eq!(occasions(&replaced), [PushOccasion::Message]);
+}
+
+#[test]
+fn repeated_timer_sends_no_second_push() {
+    let (chat, _) = new_conversation();
+    assert_eq!(occasions(&plan_after(135, &chat, &[], &[])), []);
 }
 
 #[test]
