@@ -2,18 +2,24 @@
 
 use super::fixture::{Fixture, all_shards, list_seqs};
 use super::recorder::{Recorder, prompt_profile};
-use crate::follow::{SubscriberProfile, WorkPlace};
+use crate::follow::{Follower, SubscriberProfile, WorkPlace};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_rpc::ShardHost as _;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+/// The courier has all shards and the first recorder. The second one is for its successor.
+async fn start_first_courier() -> (Fixture, Arc<Follower>, [Arc<Recorder>; 2]) {
+    let recorders = [Recorder::prompt(), Recorder::prompt()];
+    let test = Fixture::new(&[&recorders[0]]).await;
+    let follower = test.start_follower().await;
+    (test, follower, recorders)
+}
+
 #[tokio::test(start_paused = true)]
 async fn graceful_hand_over_repeats_nothing_and_loses_nothing() {
-    let first = Recorder::prompt();
-    let second = Recorder::prompt();
-    let test = Fixture::new(&[&first]).await;
-    let follower = test.start_follower().await;
+    let (test, follower, [first, second]) = start_first_courier().await;
     let start = test.push(&follower, test.start_chat()).await;
     let id = start.entry.conversation;
     let message = test.push(&follower, test.send_message(id)).await;
@@ -30,9 +36,7 @@ async fn graceful_hand_over_repeats_nothing_and_loses_nothing() {
 
 #[tokio::test(start_paused = true)]
 async fn courier_without_shards_does_nothing_until_it_has_them_again() {
-    let prompt = Recorder::prompt();
-    let test = Fixture::new(&[&prompt]).await;
-    let follower = test.start_follower().await;
+    let (test, follower, [prompt, _]) = start_first_courier().await;
     let start = test.push(&follower, test.start_chat()).await;
     let id = start.entry.conversation;
     assert_eq!(test.job.running_singletons.load(Ordering::Relaxed), 1);
@@ -54,10 +58,7 @@ async fn courier_without_shards_does_nothing_until_it_has_them_again() {
 
 #[tokio::test(start_paused = true)]
 async fn crash_repeats_only_the_events_since_the_last_round() {
-    let first = Recorder::prompt();
-    let second = Recorder::prompt();
-    let test = Fixture::new(&[&first]).await;
-    let follower = test.start_follower().await;
+    let (test, follower, [first, second]) = start_first_courier().await;
     let start = test.push(&follower, test.start_chat()).await;
     let id = start.entry.conversation;
     test.finish_next_round().await;
@@ -74,10 +75,7 @@ async fn crash_repeats_only_the_events_since_the_last_round() {
 
 #[tokio::test(start_paused = true)]
 async fn crash_loses_no_running_call_that_the_position_has_passed() {
-    let first = Recorder::prompt();
-    let second = Recorder::prompt();
-    let test = Fixture::new(&[&first]).await;
-    let follower = test.start_follower().await;
+    let (test, follower, [first, second]) = start_first_courier().await;
     first.is_held.send_replace(true);
     let start = test.push(&follower, test.start_chat()).await;
     assert_eq!(test.list_rows().await, [], "no write comes before a call");
@@ -126,10 +124,7 @@ async fn two_couriers_share_the_conversations_unless_a_subscriber_needs_the_owne
 
 #[tokio::test(start_paused = true)]
 async fn moving_a_shard_aborts_only_its_own_calls_and_it_can_return() {
-    let first = Recorder::prompt();
-    let second = Recorder::prompt();
-    let test = Fixture::new(&[&first]).await;
-    let follower = test.start_follower().await;
+    let (test, follower, [first, second]) = start_first_courier().await;
     first.is_held.send_replace(true);
     let staying = test.push(&follower, test.start_chat()).await;
     let leaving = test.push(&follower, test.start_chat()).await;
