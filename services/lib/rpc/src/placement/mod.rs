@@ -19,7 +19,8 @@
 //! In a planned move, the old owner first finishes its work and releases the shard. After 10 s the
 //! shard moves even without a release, which the epochs make safe. Meanwhile commands wait in the
 //! calling process for up to 8 s, and then reach the new owner in order (`commands`). At most a
-//! tenth of a role's shards move at once, so most conversations notice nothing.
+//! tenth of a role's shards move at once, so most conversations notice nothing. A quiet shard is
+//! released before the next plan, so the second process of a role has its half after about 2 s.
 //!
 //! A new presence group begins a new Raft log. On an old database its epochs are therefore too low,
 //! and the journal rejects all writes. Frontdesk does not repair this by itself, because the old
