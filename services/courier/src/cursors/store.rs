@@ -169,7 +169,8 @@ impl CourierStore {
     }
 
     /// Like `list_due_cursors`, but with one statement for several subscribers, of which each has a
-    /// site, a name and a limit. Returns one list for each of them.
+    /// site, a name and a limit. Returns one list for each of them. A name comes twice if its
+    /// subscriber has just been removed and added again.
     pub(crate) async fn list_due_cursors_in_shards(
         &self,
         subscribers: &[(&SiteId, &str, u32)],
@@ -181,28 +182,27 @@ impl CourierStore {
             String::from_iter(ShardId::all().map(|s| if shards.contains(&s) { 'x' } else { '-' }));
         let select = sql!(
             "/*postgres SELECT c.* FROM (SELECT unnest($1::text[]) AS site,
-                unnest($2::text[]) AS subscriber, unnest($3::bigint[]) AS max_rows) AS k,
+                unnest($2::text[]) AS subscriber, unnest($3::bigint[]) AS max_rows,
+                unnest($4::bigint[]) AS place) AS k,
             LATERAL (*/
-            SELECT site, subscriber, {CURSOR_COLUMNS} FROM {DUE_CURSORS}
+            SELECT /*sqlite $4*/ /*postgres k.place*/, {CURSOR_COLUMNS} FROM {DUE_CURSORS}
             WHERE /*sqlite {OF_SUBSCRIBER}*/
                 /*postgres site = k.site AND subscriber = k.subscriber*/
-                AND due_at <= $4 AND substr($5::text, shard::integer + 1, 1) = 'x'
+                AND due_at <= $5 AND substr($6::text, shard::integer + 1, 1) = 'x'
             ORDER BY due_at LIMIT /*sqlite $3*/ /*postgres k.max_rows) AS c*/",
             as_list(subscribers.iter().map(|(site, _, _)| *site)),
             as_list(subscribers.iter().map(|(_, name, _)| *name)),
             as_list(subscribers.iter().map(|(_, _, limit)| *limit)),
+            as_list(0..subscribers.len() as u32),
             until,
             marks,
         );
-        let rows: Vec<(SiteId, String, SubscriberCursor)> =
-            self.fetch_all(select, |row| Ok((row.read()?, row.read()?, read_cursor(row)?))).await?;
+        let rows: Vec<(u32, SubscriberCursor)> =
+            self.fetch_all(select, |row| Ok((row.read()?, read_cursor(row)?))).await?;
 
         let mut lists = vec![Vec::new(); subscribers.len()];
-        for (site, name, cursor) in rows {
-            if let Some(place) = subscribers.iter().position(|one| *one.0 == site && one.1 == name)
-            {
-                lists[place].push(cursor);
-            }
+        for (place, cursor) in rows {
+            lists[place as usize].push(cursor);
         }
         Ok(lists)
     }

@@ -455,6 +455,12 @@ impl OpenCursors {
         rows: Vec<SubscriberCursor>,
         mut has_more: bool,
     ) {
+        // Its cursors would replace those of a new subscriber of the same name.
+        if subscription.is_removed() {
+            self.calls.backlogs.remove(&subscription.id);
+            return;
+        }
+
         for row in rows {
             self.change_conversation(row.conversation);
             let conversation = self.conversations.entry(row.conversation).or_default();
@@ -473,7 +479,7 @@ impl OpenCursors {
             }
         }
 
-        if !has_more || subscription.is_removed() {
+        if !has_more {
             self.calls.backlogs.remove(&subscription.id);
         }
     }

@@ -180,15 +180,18 @@ async fn due_cursors_are_found_by_shards_and_the_oldest_comes_first(desk: &mut C
     let other_site = site_id("two");
     table.save_for(&other_site, NAME, &[due_cursor(1, 5), due_cursor(2, 6)]).await;
     let wanted = [(&other_site, NAME, 1), (&table.site, "search", 9), (&table.site, NAME, 2)];
+    let twice = [(&other_site, NAME, 1); 2];
 
     let of_all = desk.list_due_cursors(&table.site, NAME, time(30), 2).await;
     let of_shards = desk.list_due_cursors_in_shards(&wanted, &shards, time(30)).await;
     let of_others = desk.list_due_cursors_in_shards(&wanted, &other_shards, time(30)).await;
+    let of_same_name = desk.list_due_cursors_in_shards(&twice, &shards, time(30)).await;
 
     assert_eq!(of_all, Ok(vec![due_cursor(2, 10), due_cursor(3, 20)]));
     let of_own_site = vec![due_cursor(2, 10), due_cursor(1, 30)];
     assert_eq!(of_shards, Ok(vec![vec![due_cursor(1, 5)], vec![], of_own_site]));
     assert_eq!(of_others, Ok(vec![vec![], vec![], vec![due_cursor(3, 20)]]));
+    assert_eq!(of_same_name, Ok(vec![vec![due_cursor(1, 5)]; 2]));
 }
 
 async fn failed_cursors_wait_until_they_are_resumed(desk: &mut CourierTestStore) {
