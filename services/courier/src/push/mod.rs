@@ -7,7 +7,7 @@
 //!
 //! Events come again after a crash or a scan, and a device would ring for each repeat. So the
 //! subscriber records the last event for which the pushes of each occasion have left, and the
-//! planner leaves those out. Only a crash between a push and its record still repeats one.
+//! planner leaves those out. Only a failure between a push and its record still repeats one.
 //!
 //! A locked phone soon loses its connection. An agent can therefore be on call, which is a flag in
 //! `presence`: it lengthens the grace period after a disconnect, and allows offers during it.
@@ -15,6 +15,8 @@
 mod protocol;
 mod sender;
 pub(crate) mod store;
+#[cfg(test)]
+mod tests;
 
 use crate::CourierContext;
 use crate::follow::{
@@ -113,9 +115,14 @@ impl PushSubscriber {
         if !plan.pushes.is_empty() {
             // The batch may lack the staff's read position.
             let summary = self.context.sessions.read_conversation_summary(id, None).await?;
-            let sent = self.context.store.list_sent_pushes(&site.id, id).await?;
-            let planner = PushPlanner { summary: &summary, sent: &sent, ..planner };
+            let planner = PushPlanner { summary: &summary, ..planner };
             plan = planner.plan_pushes(&batch.events);
+
+            // Most messages have been read by now, and then need no statement.
+            if !plan.pushes.is_empty() {
+                let sent = self.context.store.list_sent_pushes(&site.id, id).await?;
+                plan = PushPlanner { sent: &sent, ..planner }.plan_pushes(&batch.events);
+            }
 
             // One record covers all pushes of an occasion, so it must wait for the last of them.
             for occasion in self.send_pushes(batch, &plan.pushes, &agents).await? {
