@@ -84,9 +84,10 @@ impl Subscriber for AssistantSubscriber {
         let latest = self.context.desk.find_site_config(&batch.site.id);
         let site = &latest.await.ok().flatten().unwrap_or_else(|| batch.site.clone());
 
-        // The batch may also lack the last reply, and the shop or the model must not be called
+        // The batch may also lack the last reply, and the shop or a model must not be called
         // again. A turn without either only reads, and the conversation ignores its repeat.
         let may_call_outside = site.models.chat.is_some()
+            || site.models.embeddings.is_some()
             || !site.actions.is_empty()
             || batch.summary.confirmed_action().is_some();
         let summary = if may_call_outside {
