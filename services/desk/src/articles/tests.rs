@@ -2,10 +2,12 @@
 
 use super::cache::MAX_SITE_TEXT_BYTES;
 use super::store::SiteArticles;
+use crate::questions::FirstQuestion;
 use crate::store::TestDeskStore;
 use crate::test_api::TestApi;
-use frontdesk_core::ids::ArticleId;
+use frontdesk_core::ids::{ArticleId, ConversationId};
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::articles::Article;
 use frontdesk_desk_core::articles::{ArticleText, PICTURE_PATH};
 use frontdesk_desk_core::images::{ImageId, ImageKey};
@@ -14,6 +16,7 @@ use frontdesk_desk_store::conformance::desk::add_sites;
 use frontdesk_desk_store::desk::DeskStoreError::Taken;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::changes::ChangeTopic;
 use frontdesk_store::conformance::sample_data::site_id;
 use std::sync::Arc;
 
@@ -37,7 +40,36 @@ fn edit(article: &v1::Article, change: fn(&mut v1::Article)) -> v1::UpdateArticl
     v1::UpdateArticleRequest { article_id: article.article_id.clone(), article: Some(article) }
 }
 
-frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; article_keeps_versions_and_pictures, position_outlasts_a_new_version);
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; article_keeps_versions_and_pictures, position_outlasts_a_new_version, each_change_of_the_passages_is_announced);
+
+async fn each_change_of_the_passages_is_announced(desk: &mut TestDeskStore) {
+    add_sites(desk, &["one"]).await;
+    let site = &site_id("one");
+    let feed = desk.change_feed().clone();
+    let read_revision = || feed.last_change(Some(site), &[ChangeTopic::Articles]);
+    let mut seen = read_revision();
+    let mut has_news = || std::mem::replace(&mut seen, read_revision()) < read_revision();
+
+    let article = new_article("a");
+    desk.insert_article_version(site, &article).await.unwrap();
+    assert!(has_news());
+    desk.insert_article_version(site, &article).await.unwrap_err();
+    assert!(!has_news());
+    desk.delete_article(site, article.id).await.unwrap();
+    assert!(has_news());
+
+    let conversation = ConversationId::from_uuid(uuid::Uuid::nil());
+    let at = Timestamp::from_millis(1);
+    let question = FirstQuestion { conversation, at, article: None, text: "Where?".into() };
+    desk.put_sorted_question(site, &question).await.unwrap();
+    assert!(has_news());
+    desk.erase_sorted_question(site, conversation).await.unwrap();
+    assert!(has_news());
+
+    // Every erasure of a conversation comes here, and most have no sorted question.
+    desk.erase_sorted_question(site, conversation).await.unwrap();
+    assert!(!has_news());
+}
 
 async fn position_outlasts_a_new_version(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;

@@ -16,6 +16,7 @@ use frontdesk_desk_rpc::import_sources::{ImportSourcePage, ImportSourceRecords};
 use frontdesk_desk_store::desk::{DeskStoreError, Statement};
 use frontdesk_proto::v1::{self, ImportOutcome};
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::changes::Spread;
 use futures::{StreamExt as _, TryStreamExt as _};
 use serde_json::Value;
 
@@ -179,7 +180,8 @@ impl DeskCopier<'_> {
             Importer::open(self.context, &job.site, author, &source, &self.reader, self.targets)
                 .await?;
 
-        let results = importer.import_records(records).await;
+        // Each article announces a change, and a process that hangs must delay only the first.
+        let (results, _) = Spread::track(Box::pin(importer.import_records(records))).await;
         match self.reader.take_file_failure() {
             Some(failure) => Err(failure.into()),
             None => Ok(results?),

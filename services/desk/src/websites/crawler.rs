@@ -13,6 +13,7 @@ use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_core::websites::{
     Crawl, CrawlHarvest, CrawlLine, CrawlReport, parse_website_url,
 };
+use frontdesk_runtime::changes::Spread;
 use frontdesk_runtime::tasks::spawn_blocking;
 use futures::future::join_all;
 use std::collections::HashSet;
@@ -29,8 +30,10 @@ pub(super) async fn run_crawl(
 ) -> Result<TaskOutcome, DeskError> {
     let claim = deps.desk.store.begin_crawl(lease).await?;
     let harvest = read_website(&deps, &articles, &claim).await?;
-    let report = import_pages(&deps, &articles, &claim, harvest).await?;
-    conclude_crawl(&deps, &claim, &report).await
+    // Each page announces a change, and a process that hangs must delay only the first of them.
+    let import = Box::pin(import_pages(&deps, &articles, &claim, harvest));
+    let (report, _) = Spread::track(import).await;
+    conclude_crawl(&deps, &claim, &report?).await
 }
 
 async fn read_website(
