@@ -10,9 +10,7 @@ use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_core::statistics::FigureCounter;
-use frontdesk_desk_store::desk::{
-    DeskStoreError, ReportShare, StoreResult, report_share_statements,
-};
+use frontdesk_desk_store::desk::{DeskStoreError, ReportShare, StoreResult};
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::WorkCause;
@@ -76,9 +74,7 @@ impl ShareWriter {
         let store = &self.context.store;
         store.drop_unchanged_shares(&mut maybe_stored).await?;
         changed.extend(maybe_stored);
-        if !changed.is_empty() {
-            store.transaction(report_share_statements(changed)).await?;
-        }
+        store.write_report_shares(&changed).await?;
         Ok(())
     }
 }

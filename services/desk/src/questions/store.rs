@@ -133,7 +133,7 @@ mod tests {
     use crate::store::TestDeskStore;
     use frontdesk_core::ids::Seq;
     use frontdesk_desk_store::conformance::desk::add_sites;
-    use frontdesk_desk_store::desk::{ReportShare, report_share_statements};
+    use frontdesk_desk_store::desk::ReportShare;
     use frontdesk_store::conformance::sample_data::site_id;
 
     frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; samples_sorts_and_erases);
@@ -148,7 +148,7 @@ mod tests {
             let began_at = Timestamp::from_millis(n);
             ReportShare { site, conversation: id(n), head: Seq::new(1), began_at, cells: vec![] }
         });
-        desk.transaction(report_share_statements(shares.collect())).await.unwrap();
+        desk.write_report_shares(&Vec::from_iter(shares)).await.unwrap();
         assert_eq!(desk.sample_conversations(&site, at, 2).await, Ok(vec![(id(7), 3), (id(4), 3)]));
 
         let question = FirstQuestion { conversation: id(7), at, article: None, text: "a\0".into() };

@@ -65,7 +65,7 @@ pub use keyring::{
     EncryptionKeyState, EncryptionKeyring, REVOKED_KEY_MARK, StoredEncryptionKey, encryption_key_id,
 };
 pub use personal_data_catalog::PersonalDataCatalog;
-pub use reports::{MERGED_SHARES, ReportShare, StalePeriod, report_share_statements};
+pub use reports::{MERGED_SHARES, ReportShare, StalePeriod};
 pub use sent_emails::SentEmailRecord;
 pub use sites::Versioned;
 pub use statement::Statement;

@@ -32,6 +32,7 @@ use frontdesk_core::time::{Millis, TimeRange, Timestamp};
 use frontdesk_desk_core::statistics::{
     SUM_SPANS, StatisticsTable, SumPeriod, SumSource, grouping_code, plan_reads, stored_groupings,
 };
+use frontdesk_store::dialect::Dialect;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
@@ -64,14 +65,11 @@ pub struct StalePeriod {
     token: i64,
 }
 
-/// They must run in one transaction.
-pub fn report_share_statements(shares: Vec<ReportShare>) -> Vec<Statement> {
-    if shares.is_empty() {
-        return Vec::new();
-    }
-    // All processes lock the periods in the same order, so they cannot deadlock.
+/// On PostgreSQL one statement does both writes, which spares three round trips.
+fn build_share_statements(dialect: Dialect, shares: &[ReportShare]) -> Vec<Statement> {
+    // All processes lock the periods first and in the same order, so they cannot deadlock.
     let mut periods = BTreeSet::new();
-    for ReportShare { site, began_at, .. } in &shares {
+    for ReportShare { site, began_at, .. } in shares {
         periods.extend(SUM_SPANS.map(|span| (site, SumPeriod::containing(*began_at, span))));
     }
 
@@ -85,11 +83,15 @@ pub fn report_share_statements(shares: Vec<ReportShare>) -> Vec<Statement> {
         rand::random::<i64>(),
     );
 
-    let put_shares = sql!(
-        "INSERT INTO report_shares (site, began_at, conversation, head, cells)
+    let mut put_shares = sql!(
+        "/*postgres WITH marked AS (INSERT INTO stale_report_periods (site, span, starts_at, token)
+            SELECT unnest($6::text[]), unnest($7::bigint[]), unnest($8::bigint[]), $9::bigint
+            {RENEW_TOKEN} RETURNING 1)*/
+        INSERT INTO report_shares (site, began_at, conversation, head, cells)
         SELECT * FROM (SELECT unnest($1::text[]), unnest($2::bigint[]) AS began_at,
             unnest($3::uuid[]) AS id, unnest($4::bigint[]), unnest($5::bytea[])) AS given
         WHERE began_at > coalesce(({DELETED_AT} = given.id), -1)
+            /*postgres AND (SELECT count(*) FROM marked) > 0*/
         ON CONFLICT (site, began_at, conversation)
         DO UPDATE SET head = excluded.head, cells = excluded.cells
         WHERE report_shares.head <= excluded.head",
@@ -99,10 +101,25 @@ pub fn report_share_statements(shares: Vec<ReportShare>) -> Vec<Statement> {
         as_list(shares.iter().map(|share| share.head)),
         as_list(shares.iter().map(|share| &share.cells)),
     );
-    vec![mark_periods, put_shares]
+
+    match dialect {
+        Dialect::Sqlite => vec![mark_periods, put_shares],
+        Dialect::Postgres => {
+            put_shares.parameters.extend(mark_periods.parameters);
+            vec![put_shares]
+        }
+    }
 }
 
 impl DeskDatabase {
+    /// Also marks their periods as stale, in the same commit.
+    pub async fn write_report_shares(&self, shares: &[ReportShare]) -> StoreResult<()> {
+        if shares.is_empty() {
+            return Ok(());
+        }
+        self.transaction(build_share_statements(self.driver.dialect(), shares)).await.map(drop)
+    }
+
     /// Keeps only those shares of one site that an event has changed since they were stored.
     pub async fn drop_unchanged_shares(&self, shares: &mut Vec<ReportShare>) -> StoreResult<()> {
         let Some(first) = shares.first() else { return Ok(()) };

@@ -50,7 +50,7 @@ fn generate_shares(head: u32) -> Vec<ReportShare> {
 }
 
 async fn store_shares(desk: &DeskDatabase, shares: &[ReportShare]) {
-    desk.transaction(report_share_statements(shares.to_vec())).await.unwrap();
+    desk.write_report_shares(shares).await.unwrap();
 }
 
 async fn renew_periods(desk: &DeskDatabase, periods: &[StalePeriod]) {
