@@ -14,6 +14,7 @@ use tokio::time::Instant;
 
 /// About 100 KB of JSON, far below the hard limit of an outbox.
 const MAX_ROWS_PER_PUSH: usize = 100;
+const MAX_REREAD_ROUND_PAUSE: Duration = Duration::from_secs(4);
 
 /// The time of a round, and pauses that grow with the team, so that the work in a second does not.
 #[derive(Clone, Copy)]
@@ -25,6 +26,7 @@ pub(super) struct RoundPace {
     pub(super) alerts_pause: Duration,
     /// Between reads of unchanged rows, which find new read marks and names.
     reread_pause: Duration,
+    may_reread: bool,
     /// Between two pushes with `reload_resolved`.
     reload_pause: Duration,
 }
@@ -37,8 +39,19 @@ impl RoundPace {
             counts_pause: at_rate(watchers, 200).min(Duration::from_millis(4_700)),
             alerts_pause: at_rate(watchers, 1_000).min(Duration::from_millis(1_900)),
             reread_pause: at_rate(watchers, 2).max(Duration::from_secs(4)),
+            may_reread: true,
             reload_pause: at_rate(lists_with_resolved, 10).max(Duration::from_secs(1)),
         }
+    }
+
+    /// A round with a reread calls the desk, so a large team gathers its rereads in few rounds. In
+    /// a small team that pause is shorter than a round.
+    pub(super) fn gathering_rereads(self, next_reread_round: &mut Instant) -> Self {
+        let may_reread = self.now >= *next_reread_round;
+        if may_reread {
+            *next_reread_round = self.now + (self.reread_pause / 16).min(MAX_REREAD_ROUND_PAUSE);
+        }
+        Self { may_reread, ..self }
     }
 
     /// Agents who have reconnected together must not read their rows again together.
@@ -126,7 +139,7 @@ impl PushedList {
         pace: RoundPace,
         are_counts_due: bool,
     ) -> Option<ListPushPlan> {
-        if self.is_complete() && pace.now >= self.reread_at + pace.reread_pause {
+        if pace.may_reread && self.is_complete() && pace.now >= self.reread_at + pace.reread_pause {
             self.reread_rows();
         }
 
@@ -211,5 +224,25 @@ impl PushedList {
         let write = |out: &mut Vec<u8>| append_list_frame(format, &push, &rows, out);
         outbox.push_frame_with(FrameDurability::Durable, write);
         self.last_push = Some(v1::ListPush { removed_ids: Vec::new(), ..push });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The rounds of a minute that may read rows again.
+    fn count_reread_rounds(watchers: u32) -> usize {
+        let pace = RoundPace::new(watchers, 0);
+        let mut next_reread_round = pace.now;
+        let times = (0..150).map(|round| pace.now + Duration::from_millis(400 * round));
+        let paces = times.map(|now| RoundPace { now, ..pace });
+        paces.filter(|pace| pace.gathering_rereads(&mut next_reread_round).may_reread).count()
+    }
+
+    #[test]
+    fn only_a_large_team_gathers_its_rereads() {
+        assert_eq!(count_reread_rounds(10), 150);
+        assert_eq!(count_reread_rounds(300), 15);
     }
 }

@@ -61,6 +61,7 @@ pub(super) struct SiteListReader {
     next_audit: Instant,
     slices_to_audit: u8,
     next_cleanup: Instant,
+    next_reread_round: Instant,
     is_failing: bool,
 }
 
@@ -82,6 +83,7 @@ impl SiteListReader {
             next_audit: Instant::now() + AUDIT_INTERVAL,
             slices_to_audit: 0,
             next_cleanup: Instant::now() + CLEANUP_INTERVAL,
+            next_reread_round: Instant::now(),
             is_failing: false,
         }
     }
@@ -166,7 +168,11 @@ impl SiteListReader {
 
         let with_resolved =
             self.watchers.values().map(InboxWatcher::count_lists_with_resolved).sum();
-        let pace = RoundPace::new(self.watchers.len() as u32, with_resolved);
+        let mut pace = RoundPace::new(self.watchers.len() as u32, with_resolved);
+        if is_regular {
+            pace = pace.gathering_rereads(&mut self.next_reread_round);
+        }
+
         let mut watchers = Vec::new();
         for watcher in self.watchers.values_mut() {
             if (is_regular || watcher.is_urgent) && watcher.has_room() {
