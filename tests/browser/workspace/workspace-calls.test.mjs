@@ -114,7 +114,7 @@ test("the inbox sends the requests of a simulated agent", async (t) => {
   await expectStep(SIMULATED_STEPS["see a change"]);
 
   // A tab keeps the record that it has read after the chat's start. Its estimate of the server's time may lag.
-  await page.evaluate(() => (window.clockErrorMs = 500));
+  await page.evaluate(() => (window.clockErrorMs = 1_000));
   const accepting = SIMULATED_STEPS["accept a chat"];
   for (const name of ["Di", "Eve"]) {
     await fixture.startChat(t, name, `From ${name}`);
@@ -122,6 +122,8 @@ test("the inbox sends the requests of a simulated agent", async (t) => {
     await expectStep(accepting);
   }
 
+  // In a chat's first seconds a timer checks the record again, and it could fire during the reconnect.
+  await page.evaluate(() => (window.clockErrorMs = 10_000));
   await findChatRow(page, "From Di").click();
   await page.getByRole("log").getByText("From Di").waitFor();
   await page.locator(".customer-history").waitFor();
