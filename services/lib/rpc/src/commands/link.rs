@@ -18,12 +18,14 @@ use frontdesk_proto::internal::sessions_service_client::SessionsServiceClient;
 use frontdesk_proto::internal::{OpenLinkRequest, OwnerReply, OwnerReplyBatch, OwnerRequest};
 use frontdesk_runtime::Pacer;
 use frontdesk_telemetry::slow_steps::MessageStep;
+use futures::{Stream, StreamExt as _};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
+use tonic::Status;
 
 /// Calls that may wait for one link.
 const MAX_QUEUED_CALLS: usize = 8_192;
@@ -60,18 +62,8 @@ pub(super) fn create_link(
     queues: Arc<ShardQueues>,
     stop: CancellationToken,
 ) -> (LinkSenders, impl Future<Output = ()> + Send + 'static) {
-    let (call_sender, calls) = mpsc::channel(MAX_QUEUED_CALLS);
-    let (recall_sender, recalled_shards) = mpsc::channel(MAX_QUEUED_RECALLS);
-    let link = OwnerLink {
-        id,
-        queues,
-        calls,
-        recalled_shards,
-        unsent_calls: VecDeque::new(),
-        unanswered_calls: BTreeMap::new(),
-        next_call_number: 1,
-    };
-    (LinkSenders { call_sender, recall_sender }, link.run_link(channel, stop))
+    let (link, senders) = OwnerLink::with_senders(id, queues);
+    (senders, link.run_link(channel, stop))
 }
 
 struct OwnerLink {
@@ -87,9 +79,24 @@ struct OwnerLink {
 }
 
 impl OwnerLink {
+    fn with_senders(id: LinkId, queues: Arc<ShardQueues>) -> (Self, LinkSenders) {
+        let (call_sender, calls) = mpsc::channel(MAX_QUEUED_CALLS);
+        let (recall_sender, recalled_shards) = mpsc::channel(MAX_QUEUED_RECALLS);
+        let link = Self {
+            id,
+            queues,
+            calls,
+            recalled_shards,
+            unsent_calls: VecDeque::new(),
+            unanswered_calls: BTreeMap::new(),
+            next_call_number: 1,
+        };
+        (link, LinkSenders { call_sender, recall_sender })
+    }
+
     async fn run_link(mut self, channel: ProcessChannel, stop: CancellationToken) {
         let ended = tokio::select! {
-            ended = self.exchange_messages(channel) => ended,
+            ended = self.open_and_use_stream(channel) => ended,
             () = stop.cancelled() => Ok(()),
         };
         if let Err(error) = ended {
@@ -98,14 +105,22 @@ impl OwnerLink {
         self.requeue_all_calls();
     }
 
-    async fn exchange_messages(&mut self, channel: ProcessChannel) -> Result<(), ApiError> {
+    async fn open_and_use_stream(&mut self, channel: ProcessChannel) -> Result<(), ApiError> {
         let (out, messages) = mpsc::channel::<OpenLinkRequest>(MAX_QUEUED_MESSAGES);
         let mut client = SessionsServiceClient::new(channel).max_decoding_message_size(usize::MAX);
         let opened = client.open_link(ReceiverStream::new(messages));
         let opened = tokio::time::timeout(OPEN_DEADLINE, opened).await;
         let opened =
             opened.map_err(|_| ApiError::unavailable("the owner did not answer in time"))?;
-        let mut answers = opened.map_err(|s| error_from_rpc_status(&s))?.into_inner();
+        let answers = opened.map_err(|s| error_from_rpc_status(&s))?.into_inner();
+        self.exchange_messages(out, answers).await
+    }
+
+    async fn exchange_messages(
+        &mut self,
+        out: mpsc::Sender<OpenLinkRequest>,
+        mut answers: impl Stream<Item = Result<OwnerReplyBatch, Status>> + Unpin,
+    ) -> Result<(), ApiError> {
         let mut sweep = tokio::time::interval(SWEEP_INTERVAL);
         let mut pacer = Pacer::new(SEND_INTERVAL);
         let mut hint_pacer = Pacer::new(HINT_INTERVAL);
@@ -126,8 +141,9 @@ impl OwnerLink {
 
             tokio::select! {
                 biased;
-                batch = answers.message() => match batch.map_err(|s| error_from_rpc_status(&s))? {
-                    Some(batch) => self.deliver_answers(batch),
+                batch = answers.next() => match batch {
+                    Some(Ok(batch)) => self.deliver_answers(batch),
+                    Some(Err(status)) => return Err(error_from_rpc_status(&status)),
                     None => return Ok(()),
                 },
                 Some(shard) = self.recalled_shards.recv() => self.requeue_calls_of_shard(shard),
@@ -227,5 +243,47 @@ impl OwnerLink {
             self.queues.requeue_calls_of_link(shard, pending, self.id);
         }
         self.queues.remove_ended_link(self.id);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::commands::queued_call::{LinkRequest, MAX_OWNER_WAIT};
+    use frontdesk_core::ids::Epoch;
+    use frontdesk_proto::internal::GatewayDetachRequest;
+    use frontdesk_proto::internal::owner_request::Request;
+    use tokio::sync::oneshot;
+    use tokio::time::{Instant, sleep};
+
+    #[tokio::test(start_paused = true)]
+    async fn detach_on_a_busy_link_waits_for_the_interval_or_an_urgent_call() {
+        let (mut link, senders) = OwnerLink::with_senders(1, Arc::default());
+        let (out, mut messages) = mpsc::channel(MAX_QUEUED_MESSAGES);
+        tokio::spawn(async move { link.exchange_messages(out, futures::stream::pending()).await });
+        let send = |request: LinkRequest| {
+            let queued_call = QueuedCall::new(request, Instant::now() + MAX_OWNER_WAIT);
+            let shard = ShardId::new(7).unwrap();
+            let routed = RoutedCall { shard, epoch: Epoch::new(1), queued_call };
+            assert!(senders.call_sender.try_send(routed).is_ok());
+        };
+        let send_detach = || send(LinkRequest::Detach(GatewayDetachRequest::default()));
+        let started_at = Instant::now();
+
+        // Only the last of these finds the link busy.
+        for delay in [Duration::ZERO; 9].into_iter().chain([HINT_INTERVAL]) {
+            send_detach();
+            messages.recv().await.unwrap();
+            assert_eq!(started_at.elapsed(), delay);
+        }
+
+        send_detach();
+        sleep(HINT_INTERVAL / 2).await;
+        send(LinkRequest::Attach(Box::default(), oneshot::channel().0));
+
+        let calls = messages.recv().await.unwrap().requests;
+        let requests: Vec<Request> = calls.into_iter().filter_map(|call| call.request).collect();
+        assert!(matches!(requests[..], [Request::Detach(_), Request::Attach(_)]));
+        assert_eq!(started_at.elapsed(), HINT_INTERVAL * 3 / 2);
     }
 }

@@ -30,6 +30,12 @@ pub(super) enum LinkRequest {
     Hint(OwnerHint),
 }
 
+impl LinkRequest {
+    fn expects_answer(&self) -> bool {
+        matches!(self, Self::Command(..) | Self::Attach(..))
+    }
+}
+
 pub(super) struct QueuedCall {
     pub(super) request: LinkRequest,
     /// Set if the call is part of a recorded trace.
@@ -43,7 +49,7 @@ pub(super) struct QueuedCall {
 impl QueuedCall {
     /// Creates a call that is not part of a recorded trace.
     pub(super) fn new(request: LinkRequest, give_up_at: Instant) -> Self {
-        let is_urgent = matches!(request, LinkRequest::Command(..) | LinkRequest::Attach(..));
+        let is_urgent = request.expects_answer();
         Self { request, trace: None, give_up_at, is_urgent }
     }
 
@@ -69,9 +75,14 @@ impl QueuedCall {
         }
     }
 
+    /// Whether the call has had a caller, who has given up.
+    pub(super) fn is_abandoned(&self) -> bool {
+        self.request.expects_answer() && !self.has_waiting_caller()
+    }
+
     /// Logs a step that ends now, if a caller has waited long for it.
     pub(super) fn report_if_slow(&self, step: MessageStep, shard: ShardId, now: Instant) {
-        if matches!(self.request, LinkRequest::Command(..) | LinkRequest::Attach(..)) {
+        if self.request.expects_answer() {
             let waited = (now + MAX_OWNER_WAIT).saturating_duration_since(self.give_up_at);
             step.report_if_slow(waited, ("shard", shard.get()));
         }

@@ -136,7 +136,8 @@ impl ShardQueues {
         let mut queue = self.lock_queue(shard);
         queue.forget_link(from);
         queue.pause_until = Some(Instant::now() + RETRY_PAUSE);
-        for pending in pending.into_iter().rev().filter(QueuedCall::has_waiting_caller) {
+        // Nobody waits for a detach, but without it the visitor would count as connected for good.
+        for pending in pending.into_iter().rev().filter(|call| !call.is_abandoned()) {
             queue.waiting_calls.push_front(pending);
         }
         self.calls_waiting.notify_one();
@@ -296,6 +297,25 @@ mod tests {
         tokio::time::advance(RETRY_PAUSE).await;
         queues.send_waiting_calls(test_shard(), Instant::now(), || Some(new));
         assert_eq!(command_names(&received_calls(&mut new_link)), ["1", "2", "3"]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn unsent_detach_outlasts_its_link_but_an_abandoned_command_does_not() {
+        let queues = ShardQueues::default();
+        let (new, mut new_link) = route_with_receiver(2, 5);
+        let requests = [
+            LinkRequest::Command(Bytes::new(), oneshot::channel().0),
+            LinkRequest::Detach(Default::default()),
+        ];
+        let give_up_at = Instant::now() + Duration::from_secs(2);
+        let returned = requests.map(|request| QueuedCall::new(request, give_up_at));
+
+        queues.requeue_calls_of_link(test_shard(), returned.into(), 1);
+        tokio::time::advance(RETRY_PAUSE).await;
+        queues.send_waiting_calls(test_shard(), Instant::now(), || Some(new));
+
+        let sent = received_calls(&mut new_link);
+        assert!(matches!(sent[..], [QueuedCall { request: LinkRequest::Detach(_), .. }]));
     }
 
     #[tokio::test(start_paused = true)]
