@@ -11,20 +11,13 @@ use super::watchers::inbox_watches::InboxWatches;
 use super::watchers::room_updates::RoomWatchers;
 use crate::identity::IdentityState;
 use derive_more::Deref;
-use frontdesk_core::ids::{ConnectionId, ConversationId, Seq};
-use frontdesk_core::principal::Principal;
+use frontdesk_core::ids::ConnectionId;
 use frontdesk_proto::client_errors::CloseCode;
-use parking_lot::Mutex;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
-use uuid::Uuid;
 
 const PING_TICK: Duration = Duration::from_millis(50);
-
-/// The highest mark for each conversation and reader's id.
-type DelayedReadMarks = BTreeMap<(ConversationId, Uuid), (Principal, Seq)>;
 
 #[derive(Deref)]
 pub(crate) struct LiveState {
@@ -36,7 +29,6 @@ pub(crate) struct LiveState {
     pub(super) inbox_watches: InboxWatches,
     pub(super) supervisor_boards: BoardWatchers,
     pub(super) rooms: RoomWatchers,
-    pub(super) delayed_read_marks: Mutex<DelayedReadMarks>,
     pub(crate) teams: TeamCache,
     pub(super) metrics: GatewayMetrics,
     first_ping_tick: Instant,
@@ -53,7 +45,6 @@ impl LiveState {
             inbox_watches: InboxWatches::default(),
             supervisor_boards: BoardWatchers::default(),
             rooms: RoomWatchers::default(),
-            delayed_read_marks: Mutex::default(),
             metrics: GatewayMetrics::new(),
             first_ping_tick: Instant::now(),
         }

@@ -2,7 +2,6 @@
 
 use super::tests::{expect_error, send_message_request};
 use crate::testing::{GatewayFixture, TestClient, hello_request};
-use frontdesk_core::ids::Seq;
 use frontdesk_core::limits::start_throttle::{ArrivalStep, TimedRequest};
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
 use std::time::Duration;
@@ -158,29 +157,54 @@ async fn connection_ends_when_token_expires() {
     assert_eq!(client.wait_for_close_code().await, Some(4201));
 }
 
-#[tokio::test]
-async fn late_messages_delay_a_read_mark_that_outlasts_its_connection() {
-    let fixture = GatewayFixture::start().await;
-    let mut client = fixture.connect(fixture.new_visitor_token()).await;
-    let id = client.start_conversation().await;
-    let read_seq = || fixture.sessions.summary(id.parse().unwrap()).visitor_read_seq;
+/// Reports messages that take twice the allowed time, until `is_reached` returns true.
+async fn report_late_messages(fixture: &GatewayFixture, is_reached: impl Fn() -> bool) {
     let overload = &fixture.gateway.shared.overload;
-    while !overload.must_shed_hints() {
-        overload.record_delay(TimedRequest::Message, Duration::from_secs(3_600));
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-
-    let mark = v1::MarkRead { conversation_id: id.clone(), seq: 1 };
-    assert!(matches!(client.send_and_wait(Request::MarkRead(mark)).await, Frame::Done(_)));
-    assert_eq!(read_seq(), Seq::ZERO);
-    drop(client);
-
-    let stored = async {
-        while read_seq() != Seq::new(1) {
+    let reporting = async {
+        while !is_reached() {
+            overload.record_delay(TimedRequest::Message, Duration::from_millis(200));
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(10), stored).await.unwrap();
+    tokio::time::timeout(Duration::from_secs(30), reporting).await.unwrap();
+}
+
+#[tokio::test]
+async fn late_messages_drop_typing_but_not_its_end_or_a_read_mark() {
+    let fixture = GatewayFixture::start().await;
+    let mut client = fixture.connect(fixture.new_visitor_token()).await;
+    let id = client.start_conversation().await;
+    let typing = |typing| {
+        Request::Typing(v1::Typing { conversation_id: id.clone(), typing, ..Default::default() })
+    };
+    let mark = Request::MarkRead(v1::MarkRead { conversation_id: id.clone(), seq: 1 });
+
+    for (request, commands) in [(typing(true), 0), (typing(false), 1), (mark, 1)] {
+        report_late_messages(&fixture, || fixture.gateway.shared.overload.must_shed_hints()).await;
+        let earlier_commands = fixture.calls.count("submit_command");
+
+        assert!(matches!(client.send_and_wait(request).await, Frame::Done(_)));
+
+        assert_eq!(fixture.calls.count("submit_command"), earlier_commands + commands);
+    }
+}
+
+#[tokio::test]
+async fn start_while_messages_stay_late_is_taken_and_slows_down_offers() {
+    let fixture = GatewayFixture::start().await;
+    let mut first_visitor = fixture.connect(fixture.new_visitor_token()).await;
+    let mut later_visitor = fixture.connect(fixture.new_visitor_token()).await;
+    first_visitor.start_conversation().await;
+    assert_eq!(fixture.calls.count("slow_down_offers"), 0);
+
+    // Each site has its own turn, so this one shows the step without taking the visitor's.
+    let other_site = "other".parse().unwrap();
+    let overload = &fixture.gateway.shared.overload;
+    report_late_messages(&fixture, || overload.take_turn_to_slow_offers(&other_site)).await;
+    let starting = later_visitor.start_conversation();
+    let is_reported = || fixture.calls.count("slow_down_offers") == 1;
+
+    tokio::join!(starting, report_late_messages(&fixture, is_reported));
 }
 
 #[tokio::test]

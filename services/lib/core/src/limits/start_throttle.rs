@@ -6,7 +6,7 @@
 //! the load would fall only long afterwards. As the delay grows, the gateway therefore gives up
 //! other things first:
 //!
-//! 1. It drops hints, and gathers read marks.
+//! 1. It drops hints, such as "is typing".
 //! 2. It slows lists and reports down.
 //! 3. It still takes every new chat, but asks `routing` to offer them more slowly (`offer_pace`),
 //!    so visitors wait in their queue and see their place.
@@ -39,8 +39,8 @@ const STALLED_LATENESS: f64 = 10.0;
 const PATIENCE_WHILE_STALLED: Duration = Duration::from_secs(5);
 /// Hints give way above this part of the allowed delay.
 const LATENESS_TO_SHED_HINTS: f64 = 0.3;
-/// A dropped hint does not come back, so one slow commit must not be enough.
-const SLOW_WINDOWS_TO_SHED_HINTS: u32 = 3;
+/// A dropped hint does not come back, so the few slow steps of one chat must not be enough.
+const SLOW_WINDOWS_TO_SHED_HINTS: u32 = 10;
 /// Lists and reports slow down above this part of the allowed delay.
 const LATENESS_TO_SLOW_QUERIES: f64 = 0.4;
 /// Hints and queries give way for this long, or the load that they cause would return at once.
@@ -102,7 +102,7 @@ pub struct StartThrottle {
     in_time_at: Duration,
     /// The last time at which the lateness was at most `STALLED_LATENESS`.
     moving_at: Duration,
-    /// Windows in a row whose answers were slow enough to shed hints.
+    /// Windows whose answers were slow enough to shed hints, since all delays were last shorter.
     slow_windows: u32,
     hints_are_shed_until: Duration,
     queries_are_slow_until: Duration,
@@ -218,16 +218,21 @@ impl StartThrottle {
         });
         self.offers_slowed_at.retain(|_, at| now < *at + SLOW_OFFERS_INTERVAL);
 
-        let has_answers = self.delays.iter().any(|delays| !delays.is_empty());
-        self.measure_lateness(length, now);
-        self.shed_hints_if_late(has_answers, now);
-        if self.is_slower_than(LATENESS_TO_SLOW_QUERIES) {
+        let new_lateness = self.measure_lateness(length, now);
+        if new_lateness > 1.0 {
+            self.late_windows = self.late_windows.saturating_add(1);
+        }
+
+        self.shed_hints_if_late(new_lateness, now);
+        if self.is_slow(self.worst_lateness(), LATENESS_TO_SLOW_QUERIES) {
             self.queries_are_slow_until = now + GIVE_WAY_TIME;
         }
         self.adjust_allowed_rate(now);
     }
 
-    fn measure_lateness(&mut self, window: Duration, now: Duration) {
+    /// Returns the worst lateness of this window's own answers. A fading finding must not count as
+    /// another window, or one slow answer would do.
+    fn measure_lateness(&mut self, window: Duration, now: Duration) -> f64 {
         let medians = std::mem::take(&mut self.delays).map(|mut delays| {
             delays.sort_unstable();
             delays.get(delays.len() / 2).copied()
@@ -251,11 +256,8 @@ impl StartThrottle {
             };
         }
 
-        // A fading finding does not count, or one slow answer would do.
-        let mut kinds = medians.iter().zip(self.lateness);
-        if kinds.any(|(median, lateness)| median.is_some() && lateness > 1.0) {
-            self.late_windows = self.late_windows.saturating_add(1);
-        }
+        let kinds = medians.iter().zip(self.lateness);
+        kinds.filter_map(|(median, lateness)| median.map(|_| lateness)).fold(0.0, f64::max)
     }
 
     fn allowed_delay_on_this_disk(&self) -> Duration {
@@ -263,20 +265,19 @@ impl StartThrottle {
     }
 
     /// The normal delay of a slow disk does not count.
-    fn is_slower_than(&self, part_of_allowed_delay: f64) -> bool {
-        let lateness = self.worst_lateness();
+    fn is_slow(&self, lateness: f64, part_of_allowed_delay: f64) -> bool {
         let delay = self.allowed_delay_on_this_disk().mul_f64(lateness);
         lateness > part_of_allowed_delay && delay > self.quiet_delay.mul_f64(1.5)
     }
 
-    fn shed_hints_if_late(&mut self, has_answers: bool, now: Duration) {
-        if !self.is_slower_than(LATENESS_TO_SHED_HINTS) {
-            self.slow_windows = 0;
-        } else if has_answers {
+    fn shed_hints_if_late(&mut self, new_lateness: f64, now: Duration) {
+        if self.is_slow(new_lateness, LATENESS_TO_SHED_HINTS) {
             self.slow_windows = self.slow_windows.saturating_add(1);
-        }
-        if self.slow_windows >= SLOW_WINDOWS_TO_SHED_HINTS {
-            self.hints_are_shed_until = now + GIVE_WAY_TIME;
+            if self.slow_windows >= SLOW_WINDOWS_TO_SHED_HINTS {
+                self.hints_are_shed_until = now + GIVE_WAY_TIME;
+            }
+        } else if !self.is_slow(self.worst_lateness(), LATENESS_TO_SHED_HINTS) {
+            self.slow_windows = 0;
         }
     }
 
@@ -458,6 +459,7 @@ mod tests {
         throttle.record_delay(TimedRequest::Start, Duration::from_secs(3), Duration::ZERO);
 
         for now in (0..3_000).map(Duration::from_millis) {
+            throttle.record_delay(TimedRequest::Message, Duration::from_millis(1), now);
             assert_eq!(throttle.find_wait(&site, ArrivalStep::Token, now), None);
             assert!(!throttle.must_shed_hints(now));
             assert!(!throttle.take_turn_to_slow_offers(&site, now));
