@@ -128,7 +128,10 @@ fn reason_for_missing_visitors(
         + plan.population_slots.len()
         + plan.idle_connections.len()) as u64;
     if scenario.load.turned_away_visitors_leave {
-        planned_visitors = planned_visitors.saturating_sub(count(CountedEvent::VisitorTurnedAway));
+        // A visitor whose start is postponed has connected, and stays.
+        let rejected_sign_ins = count(CountedEvent::VisitorTurnedAway)
+            .saturating_sub(count(CountedEvent::StartPostponed));
+        planned_visitors = planned_visitors.saturating_sub(rejected_sign_ins);
     }
 
     let connected_visitors =

@@ -61,8 +61,13 @@ pub enum CountedEvent {
         message = "messages that were due but not sent, because too many were unanswered"
     )]
     MessageNotSent,
-    #[strum(to_string = "turned_away", message = "sign-ins that an overloaded server refused")]
+    #[strum(
+        to_string = "turned_away",
+        message = "sign-ins and starts that an overloaded server refused"
+    )]
     VisitorTurnedAway,
+    #[strum(to_string = "postponed_starts", message = "starts that an overloaded server refused")]
+    StartPostponed,
     #[strum(to_string = "failed_sign_ins", message = "sign-ins of visitors that failed otherwise")]
     SignInFailed,
     #[strum(to_string = "connected", message = "connections that were opened")]

@@ -26,7 +26,8 @@ pub const RESULT_SCHEMA: &str = "frontdesk-loadtest/result/v1";
 /// | `retried` | requests that the client sent again after a temporary error |
 /// | `rejected` | requests that the server refused permanently |
 /// | `unsent` | messages that were due but not sent, because too many were unanswered |
-/// | `turned_away`, `failed_sign_ins` | sign-ins that an overloaded server refused, or that failed |
+/// | `turned_away`, `postponed_starts` | refused sign-ins and starts in an overload; the starts |
+/// | `failed_sign_ins` | sign-ins that failed otherwise |
 /// | `connected`, `reconnects` | connections, and those that replaced a lost one |
 ///
 /// | latency | from → to |

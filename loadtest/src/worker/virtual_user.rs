@@ -9,6 +9,7 @@ use crate::message_audit::AuditFindings;
 use crate::message_payload::ChatSide;
 use crate::results::{CountedEvent, MeasuredLatency};
 use frontdesk_client::{ClientSession, SessionUpdate, UploadError, upload_attachment};
+use frontdesk_proto::client_errors::OVERLOADED_REASON;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{Attachment, ResolveConversation, SendMessage, Typing};
@@ -301,8 +302,12 @@ impl VirtualUser {
                 self.disconnected_since.get_or_insert_with(Instant::now);
                 Some(SessionUpdate::Disconnected(reason))
             }
-            SessionUpdate::RetryScheduled { id, .. } => {
+            SessionUpdate::RetryScheduled { id, error } => {
                 self.count_event(CountedEvent::RequestRetried);
+                if error.reason == OVERLOADED_REASON {
+                    self.count_event(CountedEvent::VisitorTurnedAway);
+                    self.count_event(CountedEvent::StartPostponed);
+                }
                 if let Some(UnansweredRequest::SendMessage(key, number)) =
                     self.unanswered_requests.get(&id)
                     && let Some(conversation) = self.conversations.get_mut(key)

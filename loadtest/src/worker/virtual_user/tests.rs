@@ -37,3 +37,16 @@ async fn rejected_message_is_replaced_in_closed_model_until_the_chat_ends() {
     reject_open_request(&mut user, "not now: the conversation is resolved");
     assert!(user.unanswered_requests.is_empty());
 }
+
+#[tokio::test(start_paused = true)]
+async fn start_that_an_overloaded_server_rejects_counts_as_turned_away() {
+    let mut user = unconnected_user(ChatSide::Visitor);
+
+    for reason in [OVERLOADED_REASON, ""] {
+        let error = Error { reason: reason.into(), ..Error::default() };
+        user.handle_common_update(SessionUpdate::RetryScheduled { id: 2, error });
+    }
+
+    let counts = &user.context.measurements.take_all_buckets()[&0];
+    assert_eq!(counts.event_count(CountedEvent::VisitorTurnedAway), 1);
+}
