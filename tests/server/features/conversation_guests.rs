@@ -231,6 +231,8 @@ async fn dismissed_guest_receives_no_more_events() {
     let id = fixture.conversation_id.clone();
     fixture.agent.request_or_panic(fixture.invite_request()).await;
     fixture.colleague.request_or_panic(fixture.join_request()).await;
+    // A guest who is dismissed while still reading the history gets an error instead of the event.
+    fixture.colleague.wait_for_event_type("guest_joined").await;
     let agent_id = fixture.colleague_id.clone();
     let dismiss = LeaveConversation { agent_id, ..fixture.leave_request() };
     fixture.agent.request_or_panic(dismiss).await;
