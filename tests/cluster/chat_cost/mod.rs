@@ -11,7 +11,7 @@
 //! do not. The test therefore lets the cluster come to rest after each step. A busy machine may only
 //! seem to rest. The next step then shares some work, so the counts become smaller and not larger.
 //! The exceptions are search and reports, which take a running chat every 8 s. Each such step costs
-//! about eight statements, two commits and two calls, and the budgets have room for five more.
+//! about five statements, two commits and two calls, and the budgets have room for five more.
 //!
 //! The test prints the counts by kind. To see them, run
 //! `cargo test --test processes chat_cost -- --nocapture`. Lower a budget when a change saves work.
@@ -34,9 +34,9 @@ use tokio::time::{Instant, sleep};
 use work_counts::{WorkCounts, WorkUnit};
 
 const BUDGETS: [(WorkUnit, u64); 4] = [
-    (WorkUnit::Statements, 170),
+    (WorkUnit::Statements, 110),
     (WorkUnit::Commits, 42),
-    (WorkUnit::Calls, 98),
+    (WorkUnit::Calls, 94),
     (WorkUnit::Publishes, 32),
 ];
 const MESSAGES: usize = 12;
