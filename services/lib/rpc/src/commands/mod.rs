@@ -159,8 +159,8 @@ impl ConversationOwner for RemoteSessions {
         let sender_agent_id = readers
             .excluded_agent()
             .map_or_else(Bytes::new, |agent| Bytes::copy_from_slice(agent.as_uuid().as_bytes()));
-        let request =
-            LinkRequest::Hint(OwnerHint { conversation_id, sender_agent_id, encoded_frame });
+        let hint = OwnerHint { conversation_id, sender_agent_id, encoded_frame };
+        let request = LinkRequest::Hint(Box::new(hint));
         let call = QueuedCall::new(request, Instant::now() + MAX_HINT_WAIT);
         self.shard_queues.send_or_queue_call(ShardId::of_conversation(conversation), call);
     }

@@ -27,7 +27,7 @@ pub(super) enum LinkRequest {
     Attach(Box<GatewayAttachRequest>, oneshot::Sender<Result<Box<GatewayAttachReply>, ApiError>>),
     Detach(GatewayDetachRequest),
     VisitorLeft(GatewayDetachRequest),
-    Hint(OwnerHint),
+    Hint(Box<OwnerHint>),
 }
 
 impl LinkRequest {
@@ -62,7 +62,7 @@ impl QueuedCall {
             }
             LinkRequest::Detach(detach) => owner_request::Request::Detach(detach.clone()),
             LinkRequest::VisitorLeft(left) => owner_request::Request::VisitorLeft(left.clone()),
-            LinkRequest::Hint(hint) => owner_request::Request::Hint(hint.clone()),
+            LinkRequest::Hint(hint) => owner_request::Request::Hint(OwnerHint::clone(hint)),
         }
     }
 
