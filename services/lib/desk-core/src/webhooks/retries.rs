@@ -2,7 +2,7 @@
 
 use frontdesk_core::time::{Millis, Timestamp};
 
-/// Conversations that one webhook delivers at once: 1,280 events a second, at 200 ms each.
+/// Conversations that one webhook delivers at once: up to 1,280 events a second, at 200 ms each.
 pub const MAX_WEBHOOK_CONCURRENCY: usize = 256;
 const FAILURES_BEFORE_PAUSES: usize = 64;
 
