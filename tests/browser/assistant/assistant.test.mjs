@@ -9,6 +9,7 @@ import { test } from "node:test";
 import { verifyWebhook } from "@frontdesk/client/webhooks";
 import { switchOnEveryTemplate } from "../support/admin.mjs";
 import { expectAccessible, retryUntilPassing } from "../support/browser.mjs";
+import { waitForDevEmail } from "../support/dev-mailbox.mjs";
 import { frontdesk, setUpFixture } from "../support/fixture.mjs";
 import { signJwt } from "../support/samples.mjs";
 import { acceptOffer, chooseInAccountMenu, click, openFeature, openWidget, setStatusOnline, signIn } from "../support/user-actions.mjs";
@@ -63,7 +64,7 @@ test("a question without an article rings Sam", async () => {
 test("a form gets an email with links", async () => {
   const form = { kind: "FIRST_MESSAGE_KIND_FORM", customer: { email: "bob@customer.example" }, text: "Gift wrap?" };
   await frontdesk.callAs("supervisor", "CreateConversation", form);
-  await retryUntilPassing(async () => assert.match(await (await fetch(frontdesk.mailbox)).text(), /\/gift-wrapping/));
+  await waitForDevEmail(frontdesk, "/gift-wrapping");
 });
 
 test("an action needs a signed-in customer, its failure calls a person, and Sam approves a write", async (t) => {

@@ -12,6 +12,7 @@ import {
   retryUntilPassing,
   saveScreenshot,
 } from "../support/browser.mjs";
+import { waitForDevEmail } from "../support/dev-mailbox.mjs";
 import { frontdesk, setUpFixture } from "../support/fixture.mjs";
 import {
   click,
@@ -43,13 +44,9 @@ email:
 `);
 });
 
-/** Opens the mailbox when its newest email contains the text, and returns that email. */
+/** Opens the email that contains the text, and returns its frame. */
 async function openEmail(text) {
-  await retryUntilPassing(async () => {
-    const answer = await reader.context.request.get(frontdesk.mailbox);
-    assert.ok((await answer.text()).includes(text), `the newest email lacks "${text}"`);
-  });
-  await reader.page.goto(frontdesk.mailbox);
+  await reader.page.goto((await waitForDevEmail(frontdesk, text)).url);
   const email = reader.page.frameLocator("iframe");
   await email.getByText(text).first().waitFor();
   return email;

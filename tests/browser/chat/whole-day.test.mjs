@@ -4,7 +4,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openAdminPage, saveDraft, switchOnEveryTemplate } from "../support/admin.mjs";
-import { expectMessages, retryUntilPassing } from "../support/browser.mjs";
+import { expectMessages } from "../support/browser.mjs";
+import { waitForDevEmail } from "../support/dev-mailbox.mjs";
 import { frontdesk, setUpFixture } from "../support/fixture.mjs";
 import {
   acceptOffer,
@@ -42,7 +43,6 @@ setUpFixture(
 );
 
 const expectInThread = ({ page }, text) => page.getByRole("log").getByText(text).first().waitFor();
-const readMailbox = async () => (await fetch(frontdesk.mailbox)).text();
 
 test("Sam switches every template on, and Alex comes to work", async () => {
   await signIn(sam, frontdesk, "supervisor", "#/settings");
@@ -91,14 +91,14 @@ test("an email gets no menu, is snoozed, and wakes with the reply", async () => 
   await page.goto("about:blank");
   await pickConversation(kim, "Do you have the blue coat?");
   await sendAgentMessage(kim, "In which size?");
-  await retryUntilPassing(async () => assert.match(await readMailbox(), /In which size/));
+  const answer = await waitForDevEmail(frontdesk, "In which size");
   assert.doesNotMatch(await kim.page.getByRole("log").innerText(), /How can we help/);
   await click(kim, "Snooze");
   await kim.page.getByRole("option", { name: "the customer answers" }).click();
   await kim.page.locator(".toast", { hasText: "Snoozed" }).waitFor();
   await kim.page.getByRole("link", { name: /^Mine/ }).click();
 
-  await page.goto(frontdesk.mailbox);
+  await page.goto(answer.url);
   await page.getByLabel("Reply as").fill("In M, please.");
   await click(mailbox, "Reply");
   await kim.page.locator(".conversation-row[data-unread=true]", { hasText: "In M, please." }).click();

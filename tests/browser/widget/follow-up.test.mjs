@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectGoodPage, retryUntilPassing, saveScreenshot } from "../support/browser.mjs";
+import { waitForDevEmail } from "../support/dev-mailbox.mjs";
 import { frontdesk, setUpFixture } from "../support/fixture.mjs";
 import { click, endChat, openWidget, submitStartForm } from "../support/user-actions.mjs";
 
@@ -39,10 +40,8 @@ test("a visitor who has left rates the chat through the link in an email", async
 
   const { page } = reader;
   const email = page.frameLocator("iframe");
-  await retryUntilPassing(async () => {
-    await page.goto(frontdesk.mailbox);
-    await email.getByText("Hello Emmy, please rate us.").waitFor({ timeout: 1_000 });
-  }, 40_000);
+  await page.goto((await waitForDevEmail(frontdesk, "Hello Emmy, please rate us.", 40_000)).url);
+  await email.getByText("Hello Emmy, please rate us.").waitFor();
   assert.equal(await email.getByRole("link", { name: "Open the conversation" }).count(), 0);
   await page.goto(await email.getByRole("link", { name: "4 ★" }).getAttribute("href"));
   assert.ok(await page.getByRole("radio", { name: "4 of 5" }).isChecked());

@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { expectGoodPage, retryUntilPassing, saveScreenshot } from "../support/browser.mjs";
+import { expectGoodPage, saveScreenshot } from "../support/browser.mjs";
+import { waitForDevEmail } from "../support/dev-mailbox.mjs";
 import { frontdesk, setUpFixture } from "../support/fixture.mjs";
 import { startShop } from "../support/shop.mjs";
 import {
@@ -40,13 +41,10 @@ email: { sender_address: support@demo.example, unread_after: 1s }
 
 const waitForState = (text) => customer.page.locator(".ticket-status").getByText(text).waitFor();
 
-/** Waits until the newest email contains the text, and returns the email's link to the portal, if any. */
+/** Waits for an email that contains the text, and returns its link to the portal, if any. */
 async function waitForEmail(text) {
-  return retryUntilPassing(async () => {
-    const mailbox = await (await fetch(frontdesk.mailbox)).text();
-    assert.ok(mailbox.includes(text), mailbox);
-    return mailbox.match(/http:[\w.:/]+\/portal\/#\w+/)?.[0];
-  });
+  const { html } = await waitForDevEmail(frontdesk, text);
+  return html.match(/http:[\w.:/]+\/portal\/#\w+/)?.[0];
 }
 
 test("the visitor asks for the transcript by email", async () => {
