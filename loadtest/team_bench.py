@@ -92,7 +92,12 @@ def fill_history(server, database, count):
     changes = dict.fromkeys(["id", "conversation", "visitor"], new_id)
     changes |= {"started_at": at, "active_at": at, "changed_at": f"{at} * 1000"}
     # The journal lists them as resolved long ago, so that no role looks for their events.
-    changes |= {"updated_at": "0", "padding": "x''", "summary": f"replace(summary, '{real_id}', {id_text})"}
+    changes |= {"updated_at": "0", "padding": "x''"}
+    # A later value of a Protobuf field wins, so the id is appended: field 1, with 32 bytes.
+    if is_sqlite:
+        changes["summary"] = f"CAST(summary || x'0a20' || {id_text} AS blob)"
+    else:
+        changes["summary"] = f"summary || decode('0a20', 'hex') || convert_to({id_text}, 'UTF8')"
     for table in ("conversations", "inbox", "resolved_by_term"):
         copy_rows(database, table, count, changes)
         database.run(f"PRAGMA wal_checkpoint(TRUNCATE) -- {table}" if is_sqlite else f"VACUUM ANALYZE {table}")
