@@ -17,6 +17,7 @@ use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 #[derive(Default)]
 pub(crate) struct MemoryJournal {
@@ -59,6 +60,11 @@ impl Journal for MemoryJournal {
             damage_log_page(&mut page);
         }
         Ok(page)
+    }
+
+    /// The rows of the model have no age.
+    async fn trim_commit_log(&self, _age: Duration) -> Result<bool, JournalError> {
+        Ok(false)
     }
 
     async fn load_conversation(

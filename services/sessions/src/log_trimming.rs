@@ -39,3 +39,27 @@ async fn delete_old_rows(journal: &dyn Journal) -> Result<(), ApiError> {
     while with_journal_timeout(journal.trim_commit_log(ROW_LIFETIME)).await? {}
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::FakeJournal;
+    use frontdesk_runtime::Supervisor;
+    use tokio::time::sleep;
+
+    #[tokio::test(start_paused = true)]
+    async fn all_old_rows_are_deleted_in_the_round_after_a_failure() {
+        let journal = FakeJournal::start();
+        journal.lock_state().old_log_rows = 3;
+        journal.lock_state().trims_to_fail = 1;
+        let tasks = Supervisor::new();
+        tasks.spawn_job(create_trimming_job(journal.clone()));
+
+        sleep(TRIM_INTERVAL * 3 / 2).await;
+        assert_eq!(journal.lock_state().trims_to_fail, 0);
+        assert_eq!(journal.lock_state().old_log_rows, 3);
+
+        sleep(TRIM_INTERVAL).await;
+        assert_eq!(journal.lock_state().old_log_rows, 0);
+    }
+}

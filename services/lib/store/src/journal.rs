@@ -282,9 +282,7 @@ pub trait Journal: Send + Sync + 'static {
     /// returns whether there were any. The newest such row of each track stays, because a position
     /// may name it. A time that far in the future counts as old too, or a wrong clock could stop
     /// the trimming for years.
-    async fn trim_commit_log(&self, _age: Duration) -> Result<bool, JournalError> {
-        Ok(false)
-    }
+    async fn trim_commit_log(&self, age: Duration) -> Result<bool, JournalError>;
 
     /// Stores that these erasures must be done. An erasure that is already pending stays as it is.
     async fn add_pending_erasures(&self, _: Vec<PendingErasure>) -> Result<(), JournalError> {

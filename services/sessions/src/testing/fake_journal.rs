@@ -60,6 +60,9 @@ pub(crate) struct FakeJournalState {
     pub(crate) cursor_write_count: usize,
     pub(crate) cursor_writes_to_fail: usize,
     pub(crate) cursor_write_delay: Duration,
+    /// Each trimming of the commit log deletes one of these.
+    pub(crate) old_log_rows: usize,
+    pub(crate) trims_to_fail: usize,
     has_stalled: bool,
     /// Senders of answers that are never sent. They are kept, so that the receivers stay pending.
     unanswered: Vec<oneshot::Sender<AppendOutcome>>,
@@ -173,6 +176,15 @@ impl Journal for FakeJournal {
 
     async fn read_commit_log(&self, after: &LogPosition) -> Result<LogPage, JournalError> {
         Ok(self.lock_state().content.commit_log.read_page(after))
+    }
+
+    async fn trim_commit_log(&self, _age: Duration) -> Result<bool, JournalError> {
+        let mut state = self.lock_state();
+        fail_if_planned(&mut state.trims_to_fail)?;
+
+        let had_rows = state.old_log_rows > 0;
+        state.old_log_rows = state.old_log_rows.saturating_sub(1);
+        Ok(had_rows)
     }
 
     async fn load_conversation(

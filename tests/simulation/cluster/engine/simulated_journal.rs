@@ -251,6 +251,11 @@ impl Journal for SimulatedJournalConnection {
         Ok(self.wait_until_reachable().await?.content.commit_log.read_page(after))
     }
 
+    /// The rows of the model have no age.
+    async fn trim_commit_log(&self, _age: Duration) -> Result<bool, JournalError> {
+        Ok(false)
+    }
+
     async fn load_conversation(
         &self,
         id: ConversationId,
