@@ -24,6 +24,7 @@ pub fn fold_words(text: &str) -> String {
 }
 
 /// Thai, Lao, Japanese kana and Chinese characters.
+#[inline]
 pub fn is_unspaced(c: char) -> bool {
     matches!(c, '\u{e00}'..='\u{eff}' | '\u{3005}'..='\u{3007}' | '\u{3040}'..='\u{30ff}'
         | '\u{3400}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{3ffff}')

@@ -6,7 +6,7 @@ use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Event
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::HashSet;
 
 /// An entry with this many terms takes no further words. They are about 1,200 different words.
 pub const MAX_WORD_TERMS: usize = 4_000;
@@ -92,7 +92,7 @@ pub fn searchable_text(event: &Event) -> Option<&str> {
 #[derive(Debug)]
 pub struct EntryTerms<'s> {
     site: &'s SiteId,
-    terms: BTreeSet<Term>,
+    terms: HashSet<Term>,
 }
 
 impl<'s> EntryTerms<'s> {
@@ -221,7 +221,9 @@ impl<'s> EntryTerms<'s> {
 
     pub fn into_entry(self, conversation: ConversationId, started_at: Timestamp) -> IndexEntry {
         let position = IndexPosition::of_conversation(conversation, started_at);
-        IndexEntry { conversation, position, terms: self.terms.into_iter().collect() }
+        let mut terms = Vec::from_iter(self.terms);
+        terms.sort_unstable();
+        IndexEntry { conversation, position, terms }
     }
 
     fn add_fact(&mut self, kind: TermKind, value: impl AsRef<[u8]>) {

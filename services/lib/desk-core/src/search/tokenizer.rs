@@ -33,68 +33,97 @@ impl MinPrefixChars {
     pub(super) const OF_NAMES: Self = Self(2);
 }
 
+/// Spells words into one buffer, and passes them on with the bytes of their source.
+struct WordEmitter<F> {
+    buffer: String,
+    min_prefix: MinPrefixChars,
+    found: F,
+}
+
+impl<F: FnMut(&str, Range<usize>)> WordEmitter<F> {
+    fn emit_word(&mut self, word: impl Iterator<Item = char>, source: &[FoldedChar]) {
+        self.buffer.clear();
+        self.buffer.extend(word);
+        if !self.buffer.is_empty() {
+            (self.found)(&self.buffer, bytes_of(source));
+        }
+    }
+
+    /// Each beginning extends the one before, so a word is spelled only once for all of them.
+    fn emit_prefixes(&mut self, word: impl Iterator<Item = char>, source: &[FoldedChar]) {
+        self.buffer.clear();
+        for (length, next) in word.take(MAX_PREFIX_CHARS + 1).enumerate() {
+            if length >= self.min_prefix.0 {
+                (self.found)(&self.buffer, bytes_of(source));
+            }
+            self.buffer.push(next);
+        }
+    }
+
+    fn emit_code(&mut self, run: &[FoldedChar]) {
+        if let Some(end) = phone_end_word(values(run)) {
+            self.emit_word(end.chars(), run);
+        }
+
+        let parts = run.chunk_by(|a, b| a.value.is_numeric() == b.value.is_numeric());
+        for part in parts.filter(|part| part.len() >= MIN_CODE_PART_CHARS) {
+            self.emit_word(values(part).take(MAX_WORD_CHARS), part);
+            if part[0].value == '0' {
+                self.emit_word(values(part).skip_while(|c| *c == '0').take(MAX_WORD_CHARS), part);
+            }
+        }
+    }
+
+    fn emit_spellings(&mut self, text: &str, run: &[FoldedChar]) {
+        self.emit_prefixes(values(run), run);
+        if let Some(contracted) = contract_umlauts(text, run) {
+            self.emit_word(contracted.chars(), run);
+        }
+        if let Some(spelled) = spell_out_umlauts(text, run) {
+            self.emit_prefixes(spelled.iter().copied(), run);
+            self.emit_word(spelled.into_iter().take(MAX_WORD_CHARS), run);
+        }
+    }
+}
+
 /// Calls `found` with each word by which the text is found, and the bytes that contain the word.
 pub(super) fn for_each_indexed_word(
     text: &str,
     min_prefix: MinPrefixChars,
-    mut found: impl FnMut(&str, Range<usize>),
+    found: impl FnMut(&str, Range<usize>),
 ) {
     let folded = fold_text(text);
-    let mut buffer = String::new();
-    let mut emit = |word: &mut dyn Iterator<Item = char>, source: &[FoldedChar]| {
-        buffer.clear();
-        buffer.extend(word);
-        if let (Some(first), Some(last)) = (source.first(), source.last())
-            && !buffer.is_empty()
-        {
-            found(&buffer, first.bytes.start..last.bytes.end);
-        }
-    };
+    let has_digit = |chars: &[FoldedChar]| values(chars).any(char::is_numeric);
+    let mut words = WordEmitter { buffer: String::new(), min_prefix, found };
+
     for chunk in split_chunks(&folded) {
         if is_address(chunk) {
-            emit(&mut values(chunk), chunk);
-        } else if chunk.iter().any(|c| c.value.is_numeric()) {
+            words.emit_word(values(chunk), chunk);
+        } else if has_digit(chunk) {
             // `A-1234-5678` is also found as `A12345678`.
-            emit(&mut values(chunk).filter(|c| is_word_char(*c)).take(MAX_WORD_CHARS), chunk);
+            words.emit_word(values(chunk).filter(|c| is_word_char(*c)).take(MAX_WORD_CHARS), chunk);
         }
+
         for run in split_runs(chunk) {
             if is_unspaced(run[0].value) {
-                run.windows(1).chain(run.windows(2)).for_each(|w| emit(&mut values(w), w));
+                run.windows(1).chain(run.windows(2)).for_each(|w| words.emit_word(values(w), w));
                 continue;
             }
 
-            emit(&mut values(run).take(MAX_WORD_CHARS), run);
-            if run.iter().any(|c| c.value.is_numeric()) {
-                if let Some(end) = phone_end_word(values(run)) {
-                    emit(&mut end.chars(), run);
-                }
-                let parts = run.chunk_by(|a, b| a.value.is_numeric() == b.value.is_numeric());
-                for part in parts.filter(|part| part.len() >= MIN_CODE_PART_CHARS) {
-                    emit(&mut values(part).take(MAX_WORD_CHARS), part);
-                    if part[0].value == '0' {
-                        emit(
-                            &mut values(part).skip_while(|c| *c == '0').take(MAX_WORD_CHARS),
-                            part,
-                        );
-                    }
-                }
+            words.emit_word(values(run).take(MAX_WORD_CHARS), run);
+            if has_digit(run) {
+                words.emit_code(run);
             } else {
-                for length in min_prefix.0..run.len().min(MAX_PREFIX_CHARS + 1) {
-                    emit(&mut values(run).take(length), run);
-                }
-                if let Some(contracted) = contract_umlauts(text, run) {
-                    emit(&mut contracted.chars(), run);
-                }
-                if let Some(spelled) = spell_out_umlauts(text, run) {
-                    let prefixes = min_prefix.0..spelled.len().min(MAX_PREFIX_CHARS + 1);
-                    for length in prefixes.chain([MAX_WORD_CHARS]) {
-                        emit(&mut spelled.iter().copied().take(length), run);
-                    }
-                }
+                words.emit_spellings(text, run);
             }
         }
     }
-    for_each_phone_number(text, found);
+    for_each_phone_number(text, words.found);
+}
+
+/// `chars` must not be empty.
+fn bytes_of(chars: &[FoldedChar]) -> Range<usize> {
+    chars[0].bytes.start..chars[chars.len() - 1].bytes.end
 }
 
 /// `Müller` is also written `Mueller`. `None` if the run has no umlaut.
