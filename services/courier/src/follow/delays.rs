@@ -9,7 +9,9 @@
 //! | changed its summary | at once | after 8 s | after 8 s, or so that four chats a second are counted |
 //! | only plain messages | after `check_secs`, or so that 100 chats a second are written | after 8 s | the same |
 //!
-//! Above 1,000 plain messages a second, search waits as long as the lists do for them.
+//! Above 1,000 plain messages a second, search waits as long as the lists do for them. A flood is
+//! recognised only after some seconds, when nearly every chat has asked for search already. Those
+//! calls would find the whole flood in the journal, so they are put off too.
 //!
 //! A conversation that is not live comes at once. But among many live chats, several end in every
 //! second. Search and reports then leave them to the courier's round, so that they share one read
@@ -35,14 +37,21 @@ pub(super) struct EventDelays {
     /// The setting `check_secs`.
     plain_message_delay: Millis,
     is_flooded: bool,
+    last_flooded_at: Option<Timestamp>,
     period_began_at: Timestamp,
     messages_of_period: u64,
 }
 
 impl EventDelays {
     pub(super) fn new(plain_message_delay: Millis) -> Self {
-        let (is_flooded, period_began_at, messages_of_period) = Default::default();
-        Self { plain_message_delay, is_flooded, period_began_at, messages_of_period }
+        let (is_flooded, last_flooded_at, period_began_at, messages_of_period) = Default::default();
+        Self {
+            plain_message_delay,
+            is_flooded,
+            last_flooded_at,
+            period_began_at,
+            messages_of_period,
+        }
     }
 
     pub(super) fn count_messages(&mut self, entries: &[LogEntry], now: Timestamp) {
@@ -56,6 +65,24 @@ impl EventDelays {
             self.is_flooded = messages * 1_000 > FLOOD_MESSAGES_PER_SECOND * period.get();
             self.period_began_at = now;
         }
+    }
+
+    /// Call it after `count_messages`. When a flood has just begun, it returns the time until which
+    /// the search of live chats must be put off. A load that hovers around the limit would put it off
+    /// for ever, so a flood counts as new only after a calm that is as long as the delay.
+    pub(super) fn notice_new_flood(
+        &mut self,
+        live_chats: u64,
+        now: Timestamp,
+    ) -> Option<Timestamp> {
+        if !self.is_flooded {
+            return None;
+        }
+
+        let delay =
+            self.delay_of_commit(Pace::ForSearch, CommitKind::PlainMessages, live_chats, false)?;
+        let previous = self.last_flooded_at.replace(now);
+        previous.is_none_or(|at| now.since(at) > delay).then(|| now + delay)
     }
 
     /// `None` if the subscriber does not want these events.
@@ -93,16 +120,20 @@ mod tests {
     use frontdesk_core::ids::Seq;
     use frontdesk_fakes::{at_second, conversation_id, demo_site};
 
-    /// The seconds for which lists, search and reports let a plain message wait at this load.
-    fn delays_at(live_chats: u64, messages_per_second: u32) -> [u64; 3] {
-        let mut delays = EventDelays::new(Millis::from_secs(60));
-        let entry = LogEntry {
+    fn plain_messages(count: u32) -> LogEntry {
+        LogEntry {
             site: demo_site(),
             conversation: conversation_id(1),
             after: Seq::ZERO,
-            head: Seq::new(messages_per_second),
+            head: Seq::new(count),
             kind: CommitKind::PlainMessages,
-        };
+        }
+    }
+
+    /// The seconds for which lists, search and reports let a plain message wait at this load.
+    fn delays_at(live_chats: u64, messages_per_second: u32) -> [u64; 3] {
+        let mut delays = EventDelays::new(Millis::from_secs(60));
+        let entry = plain_messages(messages_per_second);
         (100..110)
             .for_each(|at| delays.count_messages(std::slice::from_ref(&entry), at_second(at)));
 
@@ -120,6 +151,20 @@ mod tests {
         assert_eq!(delays_at(10, 1), [60, 8, 8]);
         assert_eq!(delays_at(12_000, 333), [120, 8, 600]);
         assert_eq!(delays_at(1_000, 20_000), [60, 60, 250]);
+    }
+
+    #[test]
+    fn load_that_hovers_around_the_limit_is_one_flood() {
+        let mut delays = EventDelays::new(Millis::from_secs(60));
+        let is_loaded = |second: &u64| matches!(second, 110..120 | 130..140 | 300..310);
+
+        let new_floods = (100..400).filter_map(|second| {
+            let messages = if is_loaded(&second) { 5_000 } else { 10 };
+            delays.count_messages(&[plain_messages(messages)], at_second(second));
+            delays.notice_new_flood(500, at_second(second))
+        });
+
+        assert_eq!(Vec::from_iter(new_floods), [at_second(170), at_second(360)]);
     }
 
     #[test]

@@ -11,6 +11,7 @@
 
 use super::delays::EventDelays;
 use super::pushed_events::{ConversationTail, PushedEvents};
+use super::subscriber::Pace;
 use super::subscription::{Subscription, SubscriptionId};
 use crate::cursors::records::{CursorKey, NOTHING_OWED, SubscriberCursor};
 use frontdesk_core::cluster::shard::ShardId;
@@ -399,6 +400,9 @@ impl OpenCursors {
     /// Call it after the entries of a read that has reached the end of the log.
     pub(super) fn finish_log_read(&mut self, entries: &[LogEntry], now: Timestamp) {
         self.delays.count_messages(entries, now);
+        if let Some(until) = self.delays.notice_new_flood(self.live_chats as u64, now) {
+            self.put_off_search_of_live_chats(until);
+        }
         self.log_reads += 1;
 
         let is_full = self.conversations.len() > MAX_CONVERSATIONS;
@@ -417,6 +421,23 @@ impl OpenCursors {
         self.count_live_chats();
         if is_full {
             self.distrust_earlier_starts(now);
+        }
+    }
+
+    /// Retries and replays keep their times.
+    fn put_off_search_of_live_chats(&mut self, until: Timestamp) {
+        let live_chats = self.conversations.values_mut().filter(|open| open.is_live);
+        for open in live_chats.flat_map(|chat| &mut chat.cursors) {
+            let cursor = &mut open.cursor;
+            let is_usual = !open.is_running && cursor.attempts == 0 && cursor.replay_from.is_none();
+            if is_usual
+                && open.subscription.profile.pace == Pace::ForSearch
+                && cursor.due_at.is_some_and(|due_at| due_at < until)
+            {
+                cursor.due_at = Some(until);
+                open.is_changed = true;
+                self.changed.insert(cursor.conversation);
+            }
         }
     }
 

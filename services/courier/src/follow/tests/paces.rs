@@ -6,6 +6,7 @@ use crate::follow::{BatchOutcome, Pace};
 use frontdesk_core::commit_log::LogEntry;
 use frontdesk_core::conversation::Command;
 use frontdesk_fakes::{new_message, start_request};
+use std::sync::Arc;
 
 #[tokio::test(start_paused = true)]
 async fn plain_messages_reach_prompt_subscribers_and_jobs_but_none_that_waits_for_changes() {
@@ -51,6 +52,30 @@ async fn live_chat_gathers_its_events_for_search_but_its_end_comes_at_once() {
     let end = test.push(&follower, test.apply_command(id, &Command::RESOLVE)).await;
     assert_eq!(search.handled_seqs(id), list_seqs(&start, &end));
     assert_eq!(search.count_calls(), 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn flood_puts_off_the_search_of_live_chats_that_began_before_it() {
+    let search = Recorder::with_pace(Pace::ForSearch);
+    let mut test = Fixture::new(&[&search]).await;
+    Arc::make_mut(&mut test.context.settings).check_secs = 20;
+    let follower = test.start_follower().await;
+    let starts = [(); 100].map(|()| test.start_chat());
+    let [ending, .., last] = &starts;
+    test.push_all(&follower, &starts).await;
+    test.finish_next_round().await;
+
+    for start in starts.iter().cycle().take(4_000) {
+        test.send_message(start.entry.conversation);
+    }
+    test.let_seconds_pass(12).await;
+    assert_eq!(search.count_calls(), 0);
+
+    let end = test.apply_command(ending.entry.conversation, &Command::RESOLVE);
+    let end = test.push(&follower, end).await;
+    test.let_seconds_pass(2).await;
+    assert!(search.has_reached(&end) && !search.has_reached(last));
+    test.wait_for_commit(&search, last).await;
 }
 
 #[tokio::test(start_paused = true)]
