@@ -1,9 +1,9 @@
 //! One call of a subscriber: finds the events after its cursor, and computes the new cursor.
 
 use super::metrics::count_batch;
-use super::open_cursors::{CallResult, PlannedCall};
 use super::pages::{ConversationPage, PageReader};
 use super::pauses::with_jitter;
+use super::planned_call::{CallResult, PlannedCall};
 use super::subscriber::{BatchOutcome, EventBatch, NextCall, Subscriber, SubscriberStart};
 use super::subscription::Subscription;
 use crate::CourierContext;

@@ -1,7 +1,8 @@
 //! The tasks in which the calls of subscribers run. A panic ends only the call that has caused it.
 
 use super::call::{PAUSE_AFTER_DEFECT, SubscriberCaller, postpone_cursor};
-use super::open_cursors::{CallResult, OpenCursors, PlannedCall};
+use super::open_cursors::OpenCursors;
+use super::planned_call::{CallResult, PlannedCall};
 use super::pushed_events::MAX_AGE_OF_PUSH;
 use super::subscription::Subscription;
 use crate::cursors::records::SubscriberCursor;

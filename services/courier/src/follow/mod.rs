@@ -39,6 +39,7 @@ mod metrics;
 mod open_cursors;
 mod pages;
 mod pauses;
+mod planned_call;
 mod pushed_events;
 mod scans;
 mod site_catalog;

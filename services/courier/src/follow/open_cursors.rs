@@ -10,7 +10,8 @@
 //! is stored, and is called when the table names it. It may therefore leave memory at any time.
 
 use super::delays::EventDelays;
-use super::pushed_events::{ConversationTail, PushedEvents};
+use super::planned_call::{CallResult, PlannedCall};
+use super::pushed_events::PushedEvents;
 use super::subscriber::Pace;
 use super::subscription::{Subscription, SubscriptionId};
 use crate::cursors::records::{CursorKey, NOTHING_OWED, SubscriberCursor};
@@ -36,22 +37,6 @@ const MAX_AGE_OF_TRUSTED_START: Millis = Millis::from_secs(5);
 
 /// Rows by conversation and subscriber.
 pub(super) type StoredCursors = BTreeMap<(ConversationId, String), SubscriberCursor>;
-
-/// A call that must begin. Its end must be reported with `finish_call`.
-pub(super) struct PlannedCall {
-    pub(super) subscription: Arc<Subscription>,
-    pub(super) cursor: SubscriberCursor,
-    /// All events after the cursor, if pushes have brought them.
-    pub(super) pushed: Option<ConversationTail>,
-}
-
-pub(super) struct CallResult {
-    pub(super) cursor: SubscriberCursor,
-    /// Keeps `due_at` even if new events have arrived during the call.
-    pub(super) keeps_due_time: bool,
-    /// The summary and the head, if the call has read the journal to its end.
-    pub(super) read_summary: Option<(Arc<ConversationSummary>, Seq)>,
-}
 
 struct OpenCursor {
     subscription: Arc<Subscription>,

@@ -74,8 +74,11 @@ async fn flood_puts_off_the_search_of_live_chats_that_began_before_it() {
     let end = test.apply_command(ending.entry.conversation, &Command::RESOLVE);
     let end = test.push(&follower, end).await;
     test.let_seconds_pass(2).await;
-    assert!(search.has_reached(&end) && !search.has_reached(last));
-    test.wait_for_commit(&search, last).await;
+    assert!(search.has_reached(&end));
+    assert_eq!(search.count_calls(), 1);
+
+    let latest = test.send_message(last.entry.conversation);
+    test.wait_for_commit(&search, &latest).await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -1,0 +1,24 @@
+//! A call of a subscriber as `OpenCursors` plans it, and the result that it gets back.
+
+use super::pushed_events::ConversationTail;
+use super::subscription::Subscription;
+use crate::cursors::records::SubscriberCursor;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::Seq;
+use std::sync::Arc;
+
+/// A call that must begin. Its end must be reported with `finish_call`.
+pub(super) struct PlannedCall {
+    pub(super) subscription: Arc<Subscription>,
+    pub(super) cursor: SubscriberCursor,
+    /// All events after the cursor, if pushes have brought them.
+    pub(super) pushed: Option<ConversationTail>,
+}
+
+pub(super) struct CallResult {
+    pub(super) cursor: SubscriberCursor,
+    /// Keeps `due_at` even if new events have arrived during the call.
+    pub(super) keeps_due_time: bool,
+    /// The summary and the head, if the call has read the journal to its end.
+    pub(super) read_summary: Option<(Arc<ConversationSummary>, Seq)>,
+}
