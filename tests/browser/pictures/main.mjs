@@ -1,5 +1,5 @@
-// Makes all pictures of the README and the handbook from the sample week of `frontdesk dev`, and the
-// app's icons. Run it with `make record WHAT=pictures`.
+// Makes all screenshots of the README and the handbook from the sample week of `frontdesk dev`, and
+// the app's icons. Run it with `make record WHAT=pictures`.
 
 import { fileURLToPath } from "node:url";
 import { launchBrowser, openPage, retryUntilPassing } from "../support/browser.mjs";
