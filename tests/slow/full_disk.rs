@@ -82,7 +82,8 @@ async fn full_disk_rejects_messages_until_space_is_free() {
     let disk = SmallDisk::mount();
     let options = ServerOptions::default()
         .with_data_folder(&disk.path().join("data"))
-        .expect_log_event("journal.commit_failed");
+        .expect_log_event("journal.commit_failed")
+        .expect_log_event("desk.statement_failed");
     let mut server = options.start_server().await;
     let (mut visitor, id, token) =
         server.start_chat_with_token(Transport::WebSocketJson, "first").await;
@@ -143,8 +144,10 @@ async fn failed_backup_on_full_disk_leaves_no_files() {
     let disk = SmallDisk::mount();
     let data = disk.path().join("data");
     // While the copy fills the disk, messages may be refused.
-    let options =
-        ServerOptions::default().with_data_folder(&data).expect_log_event("journal.commit_failed");
+    let options = ServerOptions::default()
+        .with_data_folder(&data)
+        .expect_log_event("journal.commit_failed")
+        .expect_log_event("desk.statement_failed");
     let mut server = options.start_server().await;
     let (mut visitor, id, token) =
         server.start_chat_with_token(Transport::WebSocketJson, "first").await;

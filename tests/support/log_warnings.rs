@@ -56,6 +56,7 @@ const WARNINGS_DURING_FAULTS: &[AllowedWarning] = &[
     // PostgreSQL is unavailable.
     ("journal.commit_failed", "PostgreSQL is unavailable; nothing is acknowledged meanwhile"),
     ("journal.append_timed_out", "PostgreSQL is unavailable; nothing is acknowledged meanwhile"),
+    ("desk.statement_failed", "PostgreSQL is unavailable; clients and jobs retry"),
     ("sessions.load_failed", "PostgreSQL is unavailable; clients retry"),
     ("sessions.snapshot_save_failed", "PostgreSQL is unavailable; the next load reads more events"),
     ("sessions.cursor_save_failed", "PostgreSQL is unavailable; they are saved soon"),

@@ -56,10 +56,9 @@ def create_agent(cluster):
     return Agent(cluster.targets[0], site=cluster.ready["site"], **login)
 
 
-def read_postgres_log(cluster):
+def find_log_lines(cluster, event):
     processes = json.loads((cluster.data / "processes.json").read_text())
-    [log] = [process["log"] for process in processes if process["name"] == "postgres"]
-    return Path(log).read_text()
+    return [line for process in processes for line in Path(process["log"]).read_text().splitlines() if event in line]
 
 
 def test_broken_table(stage, cluster):
@@ -77,7 +76,7 @@ def test_broken_table(stage, cluster):
     words, series = prometheus.follow_runbook(alert)
     assert words.startswith("An SQL statement fails")
     assert "select_customers" in [labels["operation"] for labels in series]
-    assert 'relation "customers" does not exist' in read_postgres_log(cluster)
+    assert any("customers" in line and "does not exist" in line for line in find_log_lines(cluster, "desk.statement_failed"))
     assert prometheus.list_paging_slos() == {"api"}
 
 

@@ -105,9 +105,7 @@ impl CourierStore {
         let mut attempts = 1;
         let generation = loop {
             match self.insert_claim(shards, previous).await {
-                Err(DeskStoreError::Taken(_) | DeskStoreError::Missing("generation"))
-                    if attempts < MAX_CLAIM_ATTEMPTS =>
-                {
+                Err(DeskStoreError::Missing("generation")) if attempts < MAX_CLAIM_ATTEMPTS => {
                     attempts += 1
                 }
                 result => break result?,
@@ -144,7 +142,8 @@ impl CourierStore {
         let insert = sql!(
             "INSERT INTO stream_positions (generation, shards, database_run)
             SELECT $1::bigint, $2::text, {DATABASE_RUN}
-            WHERE NOT EXISTS (SELECT 1 FROM stream_positions WHERE generation >= $1)",
+            WHERE NOT EXISTS (SELECT 1 FROM stream_positions WHERE generation >= $1)
+            ON CONFLICT (generation) DO NOTHING",
             generation,
             as_json(shards),
         );

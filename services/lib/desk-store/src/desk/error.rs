@@ -2,6 +2,8 @@
 
 use frontdesk_core::problem;
 use frontdesk_proto::ApiError;
+use frontdesk_telemetry::LogLimit;
+use std::fmt::Display;
 
 /// Why a call failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -51,6 +53,20 @@ pub async fn confirm_if_unanswered(
     match result {
         Err(DeskStoreError::Unavailable(_)) if is_stored.await? => Ok(()),
         result => result,
+    }
+}
+
+/// Logs the database's own reason, because the callers only pass on that it is unavailable, and the
+/// metrics only name the statement.
+pub(crate) fn log_failed_statement(error: &impl Display) {
+    static LOG_LIMIT: LogLimit = LogLimit::new();
+    if let Some(skipped_lines) = LOG_LIMIT.admit_line() {
+        tracing::warn!(
+            event = "desk.statement_failed",
+            %error,
+            skipped_lines,
+            "an SQL statement failed, so its request or job failed too: check the database"
+        );
     }
 }
 

@@ -53,6 +53,7 @@ pub use database::DeskDatabase;
 pub use encryption::{
     HeldKeys, KEY_REPORT_INTERVAL, KeyHolder, KeyRotationError, UnreadableSecret,
 };
+pub(crate) use error::log_failed_statement;
 pub use error::{DeskStoreError, StoreResult, confirm_if_unanswered, damaged_report_error};
 pub use feature_tables::{
     CustomerExport, DataErasure, ErasureTarget, ExportedCustomer, FeatureTables, PersonalData,

@@ -5,7 +5,8 @@ use super::desk_location::locate_desk_tables;
 use super::fair_pool::{FairPostgresPool, take_turn_within};
 use crate::desk::{
     DeskDatabase, DeskDriver, DeskStoreError, LONG_READ_TURNS, MAX_WAITING_STATEMENTS, Row,
-    SHARED_SCHEMAS, Schema, Statement, StatementOutcome, StoreResult, Value, site_of_statements,
+    SHARED_SCHEMAS, Schema, Statement, StatementOutcome, StoreResult, Value, log_failed_statement,
+    site_of_statements,
 };
 use async_trait::async_trait;
 use bytes::BytesMut;
@@ -147,7 +148,10 @@ async fn run_statement(
     let (rows, row_count) = answer.map_err(|failure| match failure {
         StatementError::AlreadyExists(_) => DeskStoreError::Taken(statement.taken_object),
         StatementError::MissingReference(_) => DeskStoreError::Missing("site"),
-        other => unavailable(other),
+        other => {
+            log_failed_statement(&other);
+            unavailable(other)
+        }
     })?;
     let rows = rows.iter().map(convert_row).collect::<Result<_, _>>();
     let rows = rows.map_err(|error| DeskStoreError::Damaged(error.to_string()))?;

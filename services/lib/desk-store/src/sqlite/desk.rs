@@ -5,7 +5,8 @@ use super::call_limits::{MAX_WAITING_CALLS, WAL_TRUNCATE_TIMEOUT, task_error_to_
 use super::search_index_file::SearchIndexFile;
 use crate::desk::{
     DeskDatabase, DeskDriver, DeskStoreError, LONG_READ_TURNS, MAX_WAITING_STATEMENTS, Row,
-    SHARED_SCHEMAS, Schema, Statement, StatementOutcome, StoreResult, Value, site_of_statements,
+    SHARED_SCHEMAS, Schema, Statement, StatementOutcome, StoreResult, Value, log_failed_statement,
+    site_of_statements,
 };
 use async_trait::async_trait;
 use frontdesk_runtime::{FairTurns, TurnLimits};
@@ -92,7 +93,7 @@ impl DeskDriver for SqliteDesk {
 
         let site = site_of_statements(&statements).cloned();
         let task = threads.run_task_in_turn(turns, site.as_ref(), move |connection| {
-            run_transaction(connection, &statements)
+            run_transaction(connection, &statements).inspect_err(log_failed_statement)
         });
         task.await.map_err(task_error_to_desk_error)?
     }
