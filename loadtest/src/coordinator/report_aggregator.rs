@@ -13,7 +13,8 @@ use std::time::Duration;
 use strum::VariantArray as _;
 
 /// Seconds for which latency distributions are kept separately. A message that was due earlier
-/// still counts in the totals, but no longer in the series.
+/// still counts in the totals, but no longer in the series. A histogram that reaches to a minute
+/// takes about 140 KB, so after an outage these seconds can hold over 100 MB, however low the load is.
 const MAX_OPEN_SECONDS: u32 = 120;
 /// Different notes that one run shows.
 const MAX_SHOWN_NOTES: usize = 200;
