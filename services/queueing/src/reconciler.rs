@@ -333,9 +333,15 @@ impl QueueingReconciler {
         &self,
         missing: Vec<KnownOpenConversation>,
     ) -> Result<(), ApiError> {
-        metric_catalog::QUEUEING_STALE_CONVERSATIONS.increment(missing.len() as u64);
         for (site, conversation, version) in missing {
-            match self.deps.sessions.read_conversation_summary(conversation, None).await {
+            // The updates of a deleted site are dropped on purpose, so they do not count as lost.
+            let summary = async {
+                self.site_configs.get_or_fetch_config(&site).await?;
+                metric_catalog::QUEUEING_STALE_CONVERSATIONS.increment(1);
+                self.deps.sessions.read_conversation_summary(conversation, None).await
+            };
+            let summary = summary.await;
+            match summary {
                 Ok(summary) => self.send_conversations_to_groups(vec![summary]).await?,
                 Err(ApiError::NotFound(_)) => {
                     let index = self.groups.group_index(&site);
