@@ -37,11 +37,22 @@ pub(crate) fn prepare_trace_export(
     Ok(Some((config, client)))
 }
 
-fn build_collector_client(collector: &CollectorConfig) -> Result<CollectorClient, TraceSetupError> {
-    let endpoint = Endpoint::from_shared(collector.url.clone())
+/// The checks of [`prepare_trace_export`] that read no file.
+pub(crate) fn check_trace_export(settings: &TraceSettings) -> Result<(), TracesError> {
+    settings.check_trace_settings()?;
+    let Some(config) = TraceConfig::from_environment(settings) else { return Ok(()) };
+    parse_collector_endpoint(&config.collector).map(drop)
+}
+
+fn parse_collector_endpoint(collector: &CollectorConfig) -> Result<Endpoint, TracesError> {
+    Endpoint::from_shared(collector.url.clone())
         .ok()
         .filter(|endpoint| matches!(endpoint.uri().scheme_str(), Some("http" | "https")))
-        .ok_or(TracesError::InvalidEndpoint)?;
+        .ok_or(TracesError::InvalidEndpoint)
+}
+
+fn build_collector_client(collector: &CollectorConfig) -> Result<CollectorClient, TraceSetupError> {
+    let endpoint = parse_collector_endpoint(collector)?;
     let tls = build_collector_tls(collector)?;
 
     if collector.protocol == OtlpProtocol::HttpProtobuf {

@@ -2,6 +2,7 @@
 //! deployment has its secrets, so it reads no file that the settings name and calls no service.
 
 use crate::cli::SettingsArgs;
+use crate::collector_client::check_trace_export;
 use crate::server_mode::ServerMode;
 use crate::settings::load_settings;
 use frontdesk_bus::RedisSettings;
@@ -11,7 +12,7 @@ use std::error::Error;
 pub(crate) fn check_cluster_settings(args: &SettingsArgs) -> Result<(), Box<dyn Error>> {
     let settings = load_settings(args)?.for_mode(ServerMode::Cluster)?;
     frontdesk_telemetry::init_logs(&settings.log)?;
-    settings.telemetry.traces.check_trace_settings()?;
+    check_trace_export(&settings.telemetry.traces)?;
     settings.courier.check_public_url()?;
     if let Some(oidc) = &settings.gateway.oidc {
         oidc.validate().map_err(|error| format!("gateway.oidc: {error}"))?;

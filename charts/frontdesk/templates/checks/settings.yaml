@@ -2,7 +2,7 @@
 {{- $env := dict }}
 {{- range $role := include "frontdesk.processes" . | fromJsonArray }}
 {{- range (include "frontdesk.valuesOf" (list $ $role) | fromJson).extraEnv }}
-{{- if and (hasPrefix "FRONTDESK_" .name) (not (and (eq $role "single") (hasPrefix "FRONTDESK_BACKUP__" .name))) .value (not (contains "$(" .value)) }}{{ $_ := set $env .name .value }}{{ end }}
+{{- if and (regexMatch "^(FRONTDESK_|OTEL_.*_ENDPOINT$)" .name) (not (and (eq $role "single") (hasPrefix "FRONTDESK_BACKUP__" .name))) .value (not (contains "$(" .value)) }}{{ $_ := set $env .name .value }}{{ end }}
 {{- end }}
 {{- end }}
 {{- /* Only the class of the running voters is sure to exist. */}}

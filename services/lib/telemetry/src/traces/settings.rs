@@ -41,7 +41,8 @@ pub enum TracesError {
     QueueTooSmall,
     /// It does not repeat the address, which may contain a login.
     #[error(
-        "telemetry.traces.endpoint or OTEL_EXPORTER_OTLP_ENDPOINT: must look like http://collector:4317"
+        "telemetry.traces.endpoint or OTEL_EXPORTER_OTLP_ENDPOINT: must look like \
+         http://collector:4317 for gRPC, or http://collector:4318 for HTTP"
     )]
     InvalidEndpoint,
     #[error("traces were set up twice")]
