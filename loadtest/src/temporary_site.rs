@@ -4,10 +4,12 @@
 use crate::random::generate_secret;
 use crate::scenario::LoadSettings;
 use crate::test_accounts::{TestAccount, TestAccounts};
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_client::{ApiClient, GatewayAddress};
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tonic::{Code, Status};
 
 /// Longer than the server's own deadline, so that its error arrives.
@@ -20,8 +22,37 @@ const PAUSE_BETWEEN_ATTEMPTS: Duration = Duration::from_secs(2);
 pub enum TemporarySiteError {
     #[error("cannot create the test's site: {}", .0.message())]
     Create(Status),
-    #[error("cannot delete the test's site, so it stays until its pass expires: {}", .0.message())]
+    #[error("cannot delete the test's site, so the server does that when the pass expires: {}", .0.message())]
     Delete(Status),
+    #[error("the pass has expired, and its site is gone: make a new one with more --seconds")]
+    PassExpired,
+    #[error(
+        "the pass expires in {left} s, but the run takes {needed} s: make a new one with more --seconds"
+    )]
+    PassTooShort { left: u64, needed: u32 },
+}
+
+/// The server deletes the site when the pass expires, which a run would take for a failure of the
+/// server. A text that names no expiry is left to the server, which also checks the signature.
+pub fn check_pass_lasts(pass: &str, needed_seconds: u32) -> Result<(), TemporarySiteError> {
+    let Some(expires_at) = read_pass_expiry(pass) else { return Ok(()) };
+    let Ok(left) = expires_at.duration_since(SystemTime::now()) else {
+        return Err(TemporarySiteError::PassExpired);
+    };
+    if left.as_secs() < needed_seconds.into() {
+        return Err(TemporarySiteError::PassTooShort {
+            left: left.as_secs(),
+            needed: needed_seconds,
+        });
+    }
+    Ok(())
+}
+
+/// A pass is a JWT, whose second part holds the claims.
+fn read_pass_expiry(pass: &str) -> Option<SystemTime> {
+    let claims = URL_SAFE_NO_PAD.decode(pass.split('.').nth(1)?).ok()?;
+    let claims: serde_json::Value = serde_json::from_slice(&claims).ok()?;
+    SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(claims["exp"].as_u64()?))
 }
 
 #[derive(Debug)]

@@ -1,6 +1,6 @@
 //! The `find-limit` command: runs the steps that the search chooses, and reports the limit.
 
-use super::input_output::{CliError, print_to_stdout, write_text_file};
+use super::input_output::{CliError, check_is_writable, print_to_stdout, write_text_file};
 use super::own_site::OwnSite;
 use super::run_command::{RunArgs, build_run_options, prepare_scenario_and_targets};
 use clap::Args;
@@ -73,6 +73,12 @@ pub(super) fn find_limit(mut args: FindLimitArgs) -> Result<ExitCode, CliError> 
         StepTimes { warm_up_seconds: args.warm_up_seconds, hold_seconds: args.hold_seconds };
     let largest_team = scale_to_largest_team(scenario.clone(), &args);
     let plan = StepPlan::new(scenario, args.by_agents, times)?;
+    if args.from.zip(args.to).is_some_and(|(from, to)| from > to) {
+        return Err("--from must not be higher than --to".into());
+    }
+    [&args.json, &args.html].into_iter().flatten().try_for_each(|path| check_is_writable(path))?;
+    args.run.check_pass_lasts(args.hold_seconds)?;
+
     let _metrics_server = args.run.serve_live_metrics()?;
     let own_site = args.run.create_own_site(&largest_team.load)?;
 
@@ -138,7 +144,10 @@ async fn run_steps(
         }
         let step_name = format!("step {}, {}", steps.len() + 1, unit.format_load(load));
         eprintln!("\n{step_name}");
+        args.run.check_pass_lasts(options.scenario.duration_seconds())?;
         let result = coordinator::run_load_test(options).await?;
+        // A step that has lost its site says nothing about the server.
+        args.run.check_pass_lasts(0)?;
         // The run has heard the same request, and its result is not that of a whole step.
         if stop_requests.next().now_or_never().is_some() {
             return Err(CoordinatorError::Stopped.into());

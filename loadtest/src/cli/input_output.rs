@@ -41,6 +41,11 @@ pub(super) fn print_comparison(
 }
 
 impl OutputFiles {
+    pub(super) fn check_are_writable(&self) -> Result<(), CliError> {
+        let paths = [&self.json, &self.html, &self.csv, &self.junit];
+        paths.into_iter().flatten().try_for_each(|path| check_is_writable(path))
+    }
+
     pub(super) fn write_output_files(
         &self,
         result: &RunResult,
@@ -72,6 +77,15 @@ pub(super) fn print_to_stdout(text: &str) -> Result<(), CliError> {
 
 pub(super) fn read_text_file(path: &Path) -> Result<String, CliError> {
     fs::read_to_string(path).map_err(|e| format!("cannot read {}: {e}", path.display()).into())
+}
+
+/// A wrong path must show before the run, and not after an hour. The file stays as it is.
+pub(super) fn check_is_writable(path: &Path) -> Result<(), CliError> {
+    if path.exists() {
+        return Ok(());
+    }
+    write_text_file(path, "")?;
+    Ok(fs::remove_file(path)?)
 }
 
 pub(super) fn write_text_file(path: &Path, text: &str) -> Result<(), CliError> {

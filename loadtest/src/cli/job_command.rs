@@ -4,10 +4,11 @@ use super::input_output::{CliError, print_to_stdout, read_text_file};
 use clap::{Args, value_parser};
 use frontdesk_client::GatewayAddress;
 use frontdesk_loadtest::kubernetes_job::{JobObjects, JobPlan, Kubectl};
+use frontdesk_loadtest::limit_search::{StepPlan, StepTimes};
 use frontdesk_loadtest::load_plan::LoadPlan;
 use frontdesk_loadtest::run_requirements::RunRequirements;
 use frontdesk_loadtest::scenario::Scenario;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 /// Time for starting the pods, preparing the site, signing in and reading back.
@@ -45,6 +46,15 @@ fn plan_job(args: &JobArgs) -> Result<JobPlan, CliError> {
         return Err(problem.into());
     }
 
+    if args.find_limit {
+        let scales_agents = args.further_arguments.iter().any(|option| option == "--by-agents");
+        let times = StepTimes { warm_up_seconds: None, hold_seconds: 1 };
+        StepPlan::new(scenario.clone(), scales_agents, times)?;
+    } else if args.time_limit_seconds.is_some_and(|limit| limit <= scenario.duration_seconds()) {
+        let seconds = scenario.duration_seconds();
+        return Err(format!("the scenario takes {seconds} s: raise --time-limit-seconds").into());
+    }
+
     let mut further_arguments = args.further_arguments.clone();
     if let Some(agent_count) = args.agents {
         scenario.scale_to_agents(agent_count);
@@ -63,7 +73,7 @@ fn plan_job(args: &JobArgs) -> Result<JobPlan, CliError> {
         finds_limit: args.find_limit,
         worker_count: args.workers.unwrap_or(u32::try_from(needed_workers)?),
         target: args.target.as_ref().map(ToString::to_string),
-        certificate_authority: args.ca_file.as_deref().map(read_text_file).transpose()?,
+        certificate_authority: args.ca_file.as_deref().map(read_certificate_file).transpose()?,
         image: args.image.clone(),
         cpu: args.cpu.clone(),
         memory: args.memory.clone(),
@@ -71,6 +81,14 @@ fn plan_job(args: &JobArgs) -> Result<JobPlan, CliError> {
         time_limit_seconds: args.time_limit_seconds.unwrap_or(usual_seconds),
         further_arguments,
     })
+}
+
+fn read_certificate_file(path: &Path) -> Result<String, CliError> {
+    let text = read_text_file(path)?;
+    if !text.contains("-----BEGIN CERTIFICATE-----") {
+        return Err(format!("{} contains no certificate in PEM format", path.display()).into());
+    }
+    Ok(text)
 }
 
 #[derive(Debug, Args)]
@@ -118,7 +136,7 @@ pub(super) struct JobArgs {
     results_claim: Option<String>,
     /// The pass expires and the Job ends after this time; by default half an hour more than the
     /// scenario takes, or three hours with --find-limit
-    #[arg(long, value_name = "SECONDS")]
+    #[arg(long, value_name = "SECONDS", value_parser = value_parser!(u32).range(1..))]
     time_limit_seconds: Option<u32>,
     /// Further options of `run` or `find-limit`
     #[arg(last = true, value_name = "OPTIONS")]

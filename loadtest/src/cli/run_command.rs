@@ -12,6 +12,7 @@ use frontdesk_loadtest::resource_usage::{MetricsPage, ResourceUsageSource};
 use frontdesk_loadtest::results::{Baseline, RunVerdict, text_summary};
 use frontdesk_loadtest::run_requirements::RunRequirements;
 use frontdesk_loadtest::scenario::{LoadSettings, Scenario};
+use frontdesk_loadtest::temporary_site;
 use frontdesk_loadtest::test_accounts::TestAccounts;
 use rustix::process::{Resource, getrlimit, setrlimit};
 use std::net::{IpAddr, SocketAddr};
@@ -44,6 +45,7 @@ pub(super) fn prepare_scenario_and_targets(args: &mut RunArgs) -> Result<Scenari
         let targets =
             args.targets.iter().cloned().map(|target| target.with_load_test_pass(pass.trim()));
         args.targets = targets.collect::<Result<_, _>>()?;
+        args.pass_text = Some(pass);
     }
     if args.each_address {
         args.targets = Runtime::new()?.block_on(resolve_all_addresses(&args.targets))?;
@@ -60,10 +62,16 @@ pub(super) fn run_scenario(mut args: SingleRunArgs) -> Result<ExitCode, CliError
         Baseline::from_json(&super::input_output::read_text_file(path)?)?;
     }
 
+    args.output_files.check_are_writable()?;
+    args.run.check_pass_lasts(scenario.duration_seconds())?;
+
     let _metrics_server = args.run.serve_live_metrics()?;
     let own_site = args.run.create_own_site(&scenario.load)?;
     let options = build_run_options(scenario, &args.run, own_site.as_ref())?;
     let mut result = Runtime::new()?.block_on(coordinator::run_load_test(options))?;
+    if result.verdict != RunVerdict::Passed {
+        args.run.check_pass_lasts(0)?;
+    }
     // The verdict must be the last line.
     drop(own_site);
 
@@ -119,7 +127,7 @@ pub(super) fn build_run_options(
     Ok(RunOptions {
         target_systems: pair_targets_with_accounts(args, own_site)?,
         staff_source_ip: args.staff_source_ip,
-        usage_source: select_usage_source(args)?,
+        usage_source: select_usage_source(args),
         server_pids: args.server_pids.clone(),
         worker_deployment: deployment,
         view_mode: if args.plain { ProgressMode::Lines } else { ProgressMode::Auto },
@@ -164,15 +172,14 @@ fn pair_targets_with_accounts(
     }
 }
 
-fn select_usage_source(args: &RunArgs) -> Result<ResourceUsageSource, CliError> {
+fn select_usage_source(args: &RunArgs) -> ResourceUsageSource {
     if !args.server_pids.is_empty() {
-        return Ok(ResourceUsageSource::Processes(args.server_pids.clone()));
+        return ResourceUsageSource::Processes(args.server_pids.clone());
     }
     if args.server_metrics.is_empty() {
-        return Ok(ResourceUsageSource::NotMeasured);
+        return ResourceUsageSource::NotMeasured;
     }
-    let pages = args.server_metrics.iter().map(|url| url.parse::<MetricsPage>());
-    Ok(ResourceUsageSource::MetricsPages(pages.collect::<Result<_, _>>()?))
+    ResourceUsageSource::MetricsPages(args.server_metrics.clone())
 }
 
 #[derive(Debug, Args)]
@@ -197,6 +204,9 @@ pub(super) struct RunArgs {
     /// rate limits, and deletes it afterwards
     #[arg(long, value_name = "FILE", conflicts_with = "accounts")]
     pass: Option<PathBuf>,
+    /// The file is read only once, because it may be a pipe.
+    #[arg(skip)]
+    pass_text: Option<String>,
     /// Server process on this machine whose CPU time and memory are measured; may be given several
     /// times
     #[arg(long = "server-pid", value_name = "PID", conflicts_with = "server_metrics")]
@@ -204,7 +214,7 @@ pub(super) struct RunArgs {
     /// Metrics page of a server process (http://HOST:PORT/metrics, at its health address); may be
     /// given several times. The result names the busiest role
     #[arg(long = "server-metrics", value_name = "[ROLE=]URL")]
-    server_metrics: Vec<String>,
+    server_metrics: Vec<MetricsPage>,
     /// Number of worker processes; by default as many as the scenario needs
     #[arg(long, value_name = "N")]
     workers: Option<u32>,
@@ -238,6 +248,11 @@ impl RunArgs {
     /// `None` for a test with `--accounts`. Call it, and drop the site, outside of a runtime.
     pub(super) fn create_own_site(&self, load: &LoadSettings) -> Result<Option<OwnSite>, CliError> {
         self.pass.is_some().then(|| OwnSite::create_for_load(&self.targets, load)).transpose()
+    }
+
+    pub(super) fn check_pass_lasts(&self, seconds: u32) -> Result<(), CliError> {
+        let Some(pass) = &self.pass_text else { return Ok(()) };
+        Ok(temporary_site::check_pass_lasts(pass, seconds)?)
     }
 
     pub(super) fn serve_live_metrics(&self) -> std::io::Result<Option<LiveMetricsServer>> {

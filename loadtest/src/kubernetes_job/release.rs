@@ -52,8 +52,9 @@ fn find_port<'a>(pod: &'a Value, name: &str) -> Option<(&'a Value, u16)> {
 
 fn metrics_url(pod: &Value) -> Option<String> {
     let ip: IpAddr = pod["status"]["podIP"].as_str()?.parse().ok()?;
-    let (_, port) = find_port(pod, "health")?;
-    let role = pod["metadata"]["labels"]["app.kubernetes.io/component"].as_str()?;
+    let (container, port) = find_port(pod, "health")?;
+    // The pod's label would call a node `presence`, although it runs all roles.
+    let role = container["name"].as_str()?;
     Some(format!("{role}=http://{}/metrics", SocketAddr::new(ip, port)))
 }
 

@@ -11,8 +11,8 @@ fn pod_with_port(name: &str, port_name: &str, ready: &str) -> Value {
     ]);
     json!({
         "kind": "Pod",
-        "metadata": {"name": name, "labels": {"app.kubernetes.io/component": name}},
-        "spec": {"containers": [{"name": "mesh"}, {"image": "frontdesk:7", "ports": ports}]},
+        "metadata": {"name": name},
+        "spec": {"containers": [{"name": "mesh"}, {"name": name, "image": "frontdesk:7", "ports": ports}]},
         "status": {"podIP": "fd00::7", "conditions": [{"type": "Ready", "status": ready}]},
     })
 }

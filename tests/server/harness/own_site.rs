@@ -129,6 +129,26 @@ async fn server_deletes_the_site_of_a_killed_run_when_its_pass_expires() {
     assert!(second_run.recent_output().contains("has expired"), "{}", second_run.recent_output());
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn mistakes_are_rejected_before_the_pass_is_used_up() {
+    let server = TestServer::start().await;
+    let mistakes: [(&str, u64, &[&str], &str); 4] = [
+        ("find-limit", 30, &[], "more --seconds"),
+        ("find-limit", 600, &["--from=3", "--to=1"], "--from"),
+        ("run", 600, &["--html=missing/report.html"], "cannot write"),
+        ("run", 600, &["--server-metrics=nonsense"], "is not a URL"),
+    ];
+
+    for (verb, pass_seconds, options, expected) in mistakes {
+        let (_folder, mut command) = prepare_run(&server, verb, pass_seconds);
+        let mut run = TestProcess::start(command.args(options));
+
+        assert_eq!(run.wait_for_exit(RUN_TIMEOUT).code(), Some(1));
+        let output = run.recent_output();
+        assert!(output.contains(expected) && !output.contains("created the site"), "{output}");
+    }
+}
+
 #[test]
 fn job_rejects_faults_before_it_asks_kubernetes() {
     let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/../loadtest/scenarios/failover.toml");

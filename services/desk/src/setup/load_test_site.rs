@@ -6,6 +6,7 @@ use crate::account_store::add_accounts_statement;
 use crate::audit::load_test_author;
 use crate::configuration::new_site::new_site_config;
 use crate::error::DeskError;
+use crate::passwords::PasswordQueueFull;
 use crate::site_records::site_change_audit_entry;
 use crate::sites::schedule_site_expiry;
 use crate::validate;
@@ -32,7 +33,10 @@ impl SiteSetup {
         origin: &SignInTimeAndAddress,
     ) -> Result<v1::CreateLoadTestSiteResponse, DeskError> {
         let site = match self.store.find_site(&pass.site()).await? {
-            Some(stored) => stored.value,
+            Some(stored) => {
+                self.check_is_repeated_call(&stored.value.id, &request.password).await?;
+                stored.value
+            }
             None => self.store_load_test_site(pass, request, origin).await?,
         };
 
@@ -43,6 +47,20 @@ impl SiteSetup {
             site_key: site.widget_key,
             account_roles: roles.collect(),
         })
+    }
+
+    /// Each run makes up its own password. A second run with the same pass must not get the site,
+    /// because it could not sign in there, and would then delete the site under the first run.
+    async fn check_is_repeated_call(&self, site: &SiteId, password: &str) -> Result<(), DeskError> {
+        let accounts = self.store.list_accounts_with_email(&administrator_email(site), 1).await?;
+        let hash = accounts.into_iter().next().map(|(_, hash)| hash);
+        match self.password_checker.check_password(password, hash).await? {
+            Ok(true) => Ok(()),
+            Ok(false) => {
+                Err(DeskError::Invalid("another run uses this pass: make a new one".into()))
+            }
+            Err(PasswordQueueFull) => Err(DeskError::Unavailable("too many sign-ins".into())),
+        }
     }
 
     async fn store_load_test_site(
@@ -74,6 +92,10 @@ impl SiteSetup {
     }
 }
 
+fn administrator_email(site: &SiteId) -> String {
+    format!("administrator@{site}.example")
+}
+
 /// The administrator comes first.
 fn plan_test_accounts(
     site: &SiteId,
@@ -85,7 +107,7 @@ fn plan_test_accounts(
     }
 
     let new_id = || AgentId::from_uuid(Uuid::now_v7());
-    let email = format!("administrator@{site}.example");
+    let email = administrator_email(site);
     let administrator = new_administrator(new_id(), site.clone(), &email, "Administrator")?;
     let mut accounts = vec![administrator.clone()];
     for (role, count) in
@@ -134,6 +156,12 @@ mod tests {
         let created = create(2).await.unwrap();
         assert_eq!(created.account_roles.len(), 4);
         assert_eq!(create(2).await, Ok(created), "a gateway may repeat its call");
+        let second_run = v1::CreateLoadTestSiteRequest {
+            password: "otter lantern plum".into(),
+            ..request_for(2)
+        };
+        let rejection = desk.setup.create_load_test_site(pass, &second_run, &origin).await;
+        assert!(matches!(rejection, Err(DeskError::Invalid(_))), "{rejection:?}");
         assert_eq!(desk.setup.is_set_up().await, Ok(false), "the set-up link still works");
 
         desk.end_load_test(&site, &origin).await.unwrap();
