@@ -37,7 +37,7 @@ NODES = TO_NODES | NODE_SIZE | {
 }
 ROLES = {key: value for key, value in NODES.items() if key not in NODE_SIZE} | {
     "shape": TO_ROLES["shape"],
-    "postgres": NODES["postgres"] | TO_ROLES["postgres"],
+    "postgres": TO_ROLES["postgres"],
     "presence": SMALL["presence"],
 } | {role: SMALL[role] | {"replicas": 1} for role in ("sessions", "queueing", "routing", "desk", "courier", "gateway")}
 
