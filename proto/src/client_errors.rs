@@ -105,6 +105,8 @@ pub enum CloseCode {
     ClientSilent = 4002,
     /// No Hello in time, as on a slow network: reconnect now.
     HelloTimeout = 4003,
+    /// The queues that the agent may see have changed: reconnect now.
+    AccessChanged = 4004,
     /// Too many connections: reconnect later.
     TooManyConnections = 4100,
     /// Overloaded: reconnect later.
@@ -140,6 +142,7 @@ impl CloseCode {
             Self::ProtocolError => "protocol",
             Self::FrameTooLarge => "too_large",
             Self::HelloTimeout => "no_hello",
+            Self::AccessChanged => "access_changed",
             Self::SignedOut => "signed_out",
         }
     }

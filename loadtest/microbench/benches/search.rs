@@ -5,6 +5,7 @@
 //! `CONVERSATIONS` sets their number; the default is 100,000.
 
 use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::Timestamp;
@@ -134,10 +135,15 @@ fn random_query(site: &SiteId, kind: &str, count: u64) -> IndexQuery {
     // An agent's search has one condition more than a supervisor's.
     let id = numbered_agent(0).as_uuid();
     let name = "Ann".into();
-    let agent = Principal { site: site.clone(), role: UserRole::Agent, id, name, is_bot: false };
-    IndexQuery::from_filter(site, &filter)
-        .readable_by(&agent, &Default::default())
-        .after_page(after)
+    let agent = Principal {
+        site: site.clone(),
+        role: UserRole::Agent,
+        id,
+        name,
+        is_bot: false,
+        queues: ReadableQueues::All,
+    };
+    IndexQuery::from_filter(site, &filter).readable_by(&agent).after_page(after)
 }
 
 async fn fill_sqlite(

@@ -33,7 +33,10 @@ pub fn encode_command_envelope(envelope: &CommandEnvelope) -> Bytes {
                 source: None,
                 resent_seq: None,
             },
-        ) if attachments.is_empty() && *seen_seq != Some(Seq::ZERO) => {
+        ) if attachments.is_empty()
+            && *seen_seq != Some(Seq::ZERO)
+            && !principal.queues.is_limited() =>
+        {
             let after = after.as_ref().map_or("", ClientMsgId::as_str);
             encode_message_envelope(
                 envelope.conversation,
@@ -46,7 +49,7 @@ pub fn encode_command_envelope(envelope: &CommandEnvelope) -> Bytes {
     }
 }
 
-/// `message_fields` has the first fields of `NewMessage`.
+/// `message_fields` has the first fields of `NewMessage`. It cannot write a limit to queues.
 fn encode_message_envelope(
     conversation: ConversationId,
     principal: &Principal,
@@ -135,6 +138,7 @@ pub fn decode_command_envelope(bytes: Bytes) -> Result<CommandEnvelope, ConvertE
 #[cfg(test)]
 mod tests {
     use super::*;
+    use frontdesk_core::access::ReadableQueues;
     use frontdesk_core::conversation::{Activity, Attachment};
     use frontdesk_core::ids::AttachmentId;
     use frontdesk_core::principal::UserRole;
@@ -148,7 +152,12 @@ mod tests {
         let client = client.prop_map(|(role, is_bot, id, name)| {
             let site = "demo".parse().unwrap();
             let id = Uuid::from_u128(id);
-            Origin::Client(Principal { site, role, id, name: name.into(), is_bot })
+            let queues = match id.as_u128() % 3 {
+                0 => ReadableQueues::All,
+                1 => ReadableQueues::NONE,
+                _ => ReadableQueues::Only(vec!["sales".parse().unwrap()]),
+            };
+            Origin::Client(Principal { site, role, id, name: name.into(), is_bot, queues })
         });
         prop_oneof![4 => client, 1 => Just(Origin::System)]
     }

@@ -4,7 +4,9 @@ use super::enums::{WireEnum as _, required_enum};
 use super::error::{ConvertError, parse_field};
 use crate::{internal, v1};
 use bytes::Bytes;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::addresses::{CustomerAddress, Verification};
+use frontdesk_core::ids::QueueId;
 use frontdesk_core::principal::{Participant, ParticipantKind, Principal};
 use uuid::Uuid;
 
@@ -33,6 +35,9 @@ pub fn principal_to_proto(principal: &Principal) -> internal::Principal {
         id: id_to_proto(principal.id.as_bytes()),
         name: utf8_to_bytes(&principal.name),
         is_bot: principal.is_bot,
+        only_queues: principal.queues.as_list().map(|queues| internal::ReadableQueueList {
+            queues: queues.iter().map(|queue| queue.as_str().to_owned()).collect(),
+        }),
     }
 }
 
@@ -44,7 +49,17 @@ pub fn principal_from_proto(principal: &internal::Principal) -> Result<Principal
         id: id_from_proto(&principal.id, |id| id, "principal.id")?,
         name: parse_utf8(&principal.name, "principal.name")?.into(),
         is_bot: principal.is_bot,
+        queues: readable_queues_from_proto(principal.only_queues.as_ref())?,
     })
+}
+
+fn readable_queues_from_proto(
+    only: Option<&internal::ReadableQueueList>,
+) -> Result<ReadableQueues, ConvertError> {
+    let Some(only) = only else { return Ok(ReadableQueues::All) };
+    let queues: Result<Vec<QueueId>, ConvertError> =
+        only.queues.iter().map(|queue| parse_field(queue, "principal.only_queues")).collect();
+    queues.map(ReadableQueues::Only)
 }
 
 /// The 16 bytes of an id, to the wire.

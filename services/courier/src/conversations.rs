@@ -4,6 +4,7 @@
 use super::files::StoredFiles;
 use crate::CourierContext;
 use crate::event_pages::read_events;
+use frontdesk_core::access::{ReadableQueues, SystemRight};
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{
     Activity, Command, CommandEnvelope, CommandOutcome, CompanyFacts, ConversationSummary,
@@ -35,7 +36,14 @@ pub(crate) fn visitor_origin(site: &SiteId, visitor: VisitorId, name: &str) -> O
     let site = site.clone();
     let id = visitor.as_uuid();
     let name = name.into();
-    Origin::Client(Principal { site, role: UserRole::Visitor, id, name, is_bot: false })
+    Origin::Client(Principal {
+        site,
+        role: UserRole::Visitor,
+        id,
+        name,
+        is_bot: false,
+        queues: ReadableQueues::All,
+    })
 }
 
 /// The way by which the first message of a conversation has come.
@@ -66,7 +74,11 @@ impl CourierContext {
         &self,
         conversation: ConversationId,
     ) -> Result<Option<ConversationSummary>, ApiError> {
-        match self.sessions.read_conversation_summary(conversation, None).await {
+        match self
+            .sessions
+            .read_conversation_summary(conversation, SystemRight::Delivery.into())
+            .await
+        {
             Err(ApiError::NotFound(_)) => Ok(None),
             result => result.map(Some),
         }
@@ -144,8 +156,12 @@ impl CourierContext {
             Err(_) => Uploaded,
             // This very call may have been repeated, so only the stored message tells.
             Ok(CommandOutcome::Sent { duplicate: true, seq, .. }) if !files.records.is_empty() => {
-                let query =
-                    EventPageQuery::forwards(conversation, None, Seq::new(seq.get() - 1), 1);
+                let query = EventPageQuery::forwards(
+                    conversation,
+                    SystemRight::Delivery,
+                    Seq::new(seq.get() - 1),
+                    1,
+                );
                 match read_events(self, query).await?.0.pop().map(|event| event.body) {
                     Some(EventBody::Message { attachments, .. })
                         if attachments

@@ -1,6 +1,7 @@
 //! Reads events of a conversation that are not in a subscriber's batch.
 
 use crate::CourierContext;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::Event;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_proto::convert::decode_event;
@@ -25,9 +26,6 @@ pub(crate) async fn read_events_before(
     conversation: ConversationId,
     end: Seq,
 ) -> Result<(Vec<Event>, bool), ApiError> {
-    let exclusive_start = end;
-    let principal = None;
-    let limit = 200;
-    let query = EventPageQuery { conversation, principal, exclusive_start, limit, backwards: true };
-    read_events(context, query).await
+    let query = EventPageQuery::forwards(conversation, SystemRight::Delivery, end, 200);
+    read_events(context, EventPageQuery { backwards: true, ..query }).await
 }

@@ -6,7 +6,9 @@ use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
 use crate::site_records::site_change_audit_entry;
 use derive_more::Deref;
-use frontdesk_core::ids::SiteId;
+use frontdesk_core::access::ReadAuthority;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_desk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
 use frontdesk_desk_core::identity::open_sign_ins::SignInId;
@@ -80,6 +82,15 @@ impl ApiCall {
     /// The only site that the call may read or change.
     pub(crate) fn site(&self) -> &SiteId {
         &self.caller.site
+    }
+
+    /// `NotFound` unless the caller may read the conversation. Its owner decides that.
+    pub(crate) async fn read_summary(
+        &self,
+        conversation: ConversationId,
+    ) -> Result<ConversationSummary, DeskError> {
+        let authority = ReadAuthority::from(&self.caller);
+        Ok(self.sessions.read_conversation_summary(conversation, authority).await?)
     }
 
     /// Writes the entry of a method whose audit rule has `by_handler`. Call it before the change.

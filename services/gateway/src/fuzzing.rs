@@ -23,6 +23,7 @@ use crate::live::frames::codec::{
 };
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -191,6 +192,7 @@ pub fn sample_token() -> Vec<u8> {
         id: Uuid::from_u128(1),
         name: "Ada".into(),
         is_bot: false,
+        queues: ReadableQueues::All,
     };
 
     let basis = SessionBasis::Customer(Default::default());

@@ -1,6 +1,7 @@
 //! Sends due alarms to conversations, which decide whether to raise them, and reads the state of
 //! conversations. Repeating either is harmless.
 
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::limits::fair_slots::FairSlots;
@@ -104,7 +105,10 @@ async fn execute_due_action(
             metric_catalog::QUEUEING_TRANSFERS_RETURNED.increment(1);
         }
         DueAction::AskOwner => {
-            return sessions.read_conversation_summary(conversation, None).await.map(Some);
+            return sessions
+                .read_conversation_summary(conversation, SystemRight::Routing.into())
+                .await
+                .map(Some);
         }
     }
     Ok(None)

@@ -7,6 +7,7 @@ use crate::finished_chats::FinishedChatReader;
 use crate::mailboxes::SiteGroupMailboxes;
 use crate::site_configs::SiteConfigCache;
 use crate::site_group::{SiteGroupMessage, SummariesWithConfigs};
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{ConversationSummary, TimerFilter};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
@@ -338,7 +339,10 @@ impl QueueingReconciler {
             let summary = async {
                 self.site_configs.get_or_fetch_config(&site).await?;
                 metric_catalog::QUEUEING_STALE_CONVERSATIONS.increment(1);
-                self.deps.sessions.read_conversation_summary(conversation, None).await
+                self.deps
+                    .sessions
+                    .read_conversation_summary(conversation, SystemRight::Routing.into())
+                    .await
             };
             let summary = summary.await;
             match summary {

@@ -3,6 +3,7 @@
 use crate::service::SessionsService;
 use crate::shard_requests::ShardRequest;
 use crate::shard_statistics::ConversationView;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_rpc::ApiError;
@@ -22,8 +23,11 @@ impl SessionsService {
             return Ok(view);
         }
         // After a timeout, the next step reports that the load is still running.
-        if let Ok(loaded) =
-            timeout(INSPECTION_STEP_TIMEOUT, self.read_summary(id, None, false)).await
+        if let Ok(loaded) = timeout(
+            INSPECTION_STEP_TIMEOUT,
+            self.read_summary(id, SystemRight::Maintenance.into(), false),
+        )
+        .await
         {
             loaded?;
         }

@@ -3,6 +3,7 @@
 
 use crate::journal_calls::with_journal_timeout;
 use crate::service::SessionsService;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::principal::{Audience, Participant};
@@ -120,7 +121,7 @@ impl SessionsService {
         &self,
         row: Arc<ConversationSummary>,
     ) -> Result<(ConversationSummary, Option<RecordPageQuery>), ApiError> {
-        match self.read_summary(row.id, None, true).await {
+        match self.read_summary(row.id, SystemRight::Maintenance.into(), true).await {
             Ok(summary_in_memory) => return Ok((summary_in_memory, None)),
             Err(error @ ApiError::Unavailable { .. }) => return Err(error),
             // The conversation is not in memory, not on this node, or damaged. One damaged

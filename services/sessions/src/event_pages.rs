@@ -6,7 +6,6 @@
 use crate::erasure::remove_content_from_page;
 use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::service::{MAX_PAGE_BYTES, SessionsService};
-use crate::shard::reader_audience;
 use crate::shard_requests::ShardRequest;
 use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -23,8 +22,8 @@ impl SessionsService {
         &self,
         query: EventPageQuery,
     ) -> Result<EventPage, ApiError> {
-        let audience = reader_audience(query.principal.as_ref());
-        let read_summary = || self.read_summary(query.conversation, query.principal.clone(), false);
+        let audience = query.authority.audience();
+        let read_summary = || self.read_summary(query.conversation, query.authority.clone(), false);
         let mut summary = read_summary().await?;
         let durable_head = match audience {
             Audience::Public => summary.public_head_seq,
@@ -56,7 +55,7 @@ impl SessionsService {
         remove_content_from_page(&mut page, &summary).map_err(journal_error_to_api_error)?;
         let mut pushed_state = Bytes::new();
         if let Some(last) = page.records.last()
-            && query.principal.is_some()
+            && query.authority.caller().is_some()
             && !query.backwards
         {
             // A commit has finished during the read. The gateway will skip its live events, and
@@ -80,7 +79,7 @@ impl SessionsService {
         match attach(request.clone()).await {
             // The shard checks the cursor only after the reader's access.
             Err(ApiError::InvalidArgument(_)) => {
-                let audience = reader_audience(Some(&request.principal));
+                let audience = request.principal.audience();
                 self.check_cursor_exists(request.conversation, audience, request.cursor).await?;
                 attach(GatewayAttachRequest { cursor: Seq::ZERO, ..request }).await
             }

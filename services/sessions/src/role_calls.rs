@@ -6,6 +6,7 @@ use crate::event_scan::decode_followed_page;
 use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::service::SessionsService;
 use async_trait::async_trait;
+use frontdesk_core::access::{ReadAuthority, SystemRight};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::commit_log::{LogPage, LogPosition};
 use frontdesk_core::conversation::{
@@ -13,7 +14,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
-use frontdesk_core::principal::{Audience, Origin, Principal};
+use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::{
     ConversationFilter, ConversationOwner as _, ConversationPageStart, ConversationSummaryPage,
@@ -31,15 +32,15 @@ impl Sessions for SessionsService {
         let command = command.clone();
         self.submit_command(CommandEnvelope { conversation, origin: Origin::System, command })
             .await?;
-        self.read_summary(conversation, None, false).await
+        self.read_summary(conversation, SystemRight::Maintenance.into(), false).await
     }
 
     async fn read_conversation_summary(
         &self,
         conversation: ConversationId,
-        principal: Option<Principal>,
+        authority: ReadAuthority,
     ) -> Result<ConversationSummary, ApiError> {
-        self.read_summary(conversation, principal, false).await
+        self.read_summary(conversation, authority, false).await
     }
 
     async fn list_conversation_summaries(

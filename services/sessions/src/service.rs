@@ -18,10 +18,10 @@ use crate::shard_statistics::{ShardStatistics, ShardView, SlowCommit};
 use crate::site_rules::{SiteRulesReader, SiteRulesSender, refresh_site_rules};
 use async_trait::async_trait;
 use frontdesk_bus::Bus;
+use frontdesk_core::access::ReadAuthority;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId};
-use frontdesk_core::principal::Principal;
 use frontdesk_rpc::api::courier::Courier;
 use frontdesk_rpc::api::routing::ConversationObserver;
 use frontdesk_rpc::api::sites::SiteDirectory;
@@ -274,13 +274,13 @@ impl SessionsService {
     pub(crate) async fn read_summary(
         &self,
         conversation: ConversationId,
-        principal: Option<Principal>,
+        authority: ReadAuthority,
         only_in_memory: bool,
     ) -> Result<ConversationSummary, ApiError> {
         let summary = self
             .ask_shard(|answer| ShardRequest::ReadSummary {
                 conversation,
-                principal,
+                authority,
                 only_in_memory,
                 answer,
             })

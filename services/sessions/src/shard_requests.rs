@@ -3,13 +3,14 @@
 use crate::mailboxes::MailboxRequest;
 use crate::shard_statistics::ConversationView;
 use bytes::Bytes;
+use frontdesk_core::access::ReadAuthority;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
     CommandEnvelope, CommandError, CommandOutcome, ConversationSummary,
 };
 use frontdesk_core::ids::{ConversationId, NodeId, SiteId};
-use frontdesk_core::principal::{Origin, Participant, Principal};
+use frontdesk_core::principal::{Origin, Participant};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest, HintReaders};
 use frontdesk_store::journal::DedupKey;
@@ -98,7 +99,7 @@ pub(crate) enum ShardRequest {
     /// loaded, and the answer is `NotFound`.
     ReadSummary {
         conversation: ConversationId,
-        principal: Option<Principal>,
+        authority: ReadAuthority,
         only_in_memory: bool,
         answer: ShardAnswerSender<Box<ConversationSummary>>,
     },
@@ -133,7 +134,7 @@ impl MailboxRequest for ShardRequest {
                 Origin::System => None,
             },
             Self::Attach(request, _) => Some(&request.principal.site),
-            Self::ReadSummary { principal, .. } => principal.as_ref().map(|reader| &reader.site),
+            Self::ReadSummary { authority, .. } => authority.caller().map(|reader| &reader.site),
             Self::Detach(..) | Self::Inspect(..) | Self::Hint { .. } | Self::CheckJournal(_) => {
                 None
             }
@@ -166,7 +167,7 @@ pub(crate) enum DeferredReply {
     ),
     ReadSummary {
         conversation: ConversationId,
-        principal: Option<Principal>,
+        authority: ReadAuthority,
         answer: ShardAnswerSender<Box<ConversationSummary>>,
         result: Result<Box<ConversationSummary>, ApiError>,
     },
@@ -177,8 +178,8 @@ impl DeferredReply {
         match self {
             Self::Command(pending_command, _) => ShardRequest::Command(pending_command),
             Self::Attach(request, answer, _) => ShardRequest::Attach(request, answer),
-            Self::ReadSummary { conversation, principal, answer, .. } => {
-                ShardRequest::ReadSummary { conversation, principal, only_in_memory: false, answer }
+            Self::ReadSummary { conversation, authority, answer, .. } => {
+                ShardRequest::ReadSummary { conversation, authority, only_in_memory: false, answer }
             }
         }
     }

@@ -1,5 +1,6 @@
 //! Ids, people and commands that many tests need.
 
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{Command, StartRequest};
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, QueueId, SiteId};
 use frontdesk_core::presence::build_node_id;
@@ -34,7 +35,14 @@ pub fn at_minute(minute: u64) -> Timestamp {
 
 /// A person of the demo site.
 pub fn test_principal(role: UserRole, id: Uuid) -> Principal {
-    Principal { site: demo_site(), role, id, name: "".into(), is_bot: false }
+    Principal {
+        site: demo_site(),
+        role,
+        id,
+        name: "".into(),
+        is_bot: false,
+        queues: ReadableQueues::widest_for(role),
+    }
 }
 
 /// A request that names nothing but its queue.

@@ -3,6 +3,7 @@
 use crate::FakeSessions;
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_core::access::ReadAuthority;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::commit_log::{LogPage, LogPosition};
 use frontdesk_core::conversation::{
@@ -26,13 +27,6 @@ use frontdesk_rpc::api::sessions::{
 use prost::Message as _;
 use std::cmp::Reverse;
 use tokio::sync::broadcast;
-
-fn audience_of(reader: Option<&Principal>) -> Audience {
-    match reader {
-        Some(reader) if reader.role == UserRole::Visitor => Audience::Public,
-        _ => Audience::Internal,
-    }
-}
 
 fn is_selected(summary: &ConversationSummary, filter: &ConversationFilter) -> bool {
     match filter {
@@ -58,7 +52,9 @@ impl FakeSessions {
             self.conversations.lock().get(&id).map(|stored| stored.conversation.summary());
         let is_visible = |s: &ConversationSummary| {
             reader.is_none_or(|r| {
-                r.site == s.site && (r.role != UserRole::Visitor || r.id == s.visitor.id)
+                r.site == s.site
+                    && (r.role != UserRole::Visitor || r.id == s.visitor.id)
+                    && (s.phase.is_live() || r.is_within_limits(s))
             })
         };
         summary.filter(is_visible).ok_or_else(|| ApiError::NotFound("conversation".into()))
@@ -120,7 +116,7 @@ impl ConversationOwner for FakeSessions {
         let id = request.conversation;
         let reader = Some(&request.principal);
         let summary = self.find_visible_summary(id, reader)?;
-        let audience = audience_of(reader);
+        let audience = request.principal.audience();
         let visible_head =
             if audience == Audience::Public { summary.public_head_seq } else { summary.head_seq };
         if request.cursor > visible_head {
@@ -141,11 +137,11 @@ impl ConversationOwner for FakeSessions {
     async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError> {
         self.admit("read_event_page").await?;
         let id = query.conversation;
-        let reader = query.principal.as_ref();
+        let reader = query.authority.caller();
         let bound = query.exclusive_start;
         self.find_visible_summary(id, reader)?;
 
-        let audience = audience_of(reader);
+        let audience = query.authority.audience();
         let limit = query.limit as usize;
         let mut events = self.visible_events(id, audience, Seq::ZERO);
         events.retain(|event| match query.backwards {
@@ -195,10 +191,10 @@ impl Sessions for FakeSessions {
     async fn read_conversation_summary(
         &self,
         id: ConversationId,
-        reader: Option<Principal>,
+        authority: ReadAuthority,
     ) -> Result<ConversationSummary, ApiError> {
         self.admit("read_conversation_summary").await?;
-        let mut summary = self.find_visible_summary(id, reader.as_ref())?;
+        let mut summary = self.find_visible_summary(id, authority.caller())?;
         summary.alarm_tracker.visitor_connection = *self.visitor_connection.lock();
         Ok(summary)
     }

@@ -2,6 +2,7 @@
 
 use crate::fuzz_target::{FuzzTarget, new_fuzz_target};
 use crate::round_trip::fuzz_json;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{Command, Conversation, StartRequest};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::presence::AgentProfile;
@@ -81,6 +82,7 @@ fn sample_conversation() -> (Conversation, Vec<Vec<u8>>) {
         id: Uuid::from_u128(0x0192_f0c0_0000_7000_8000_0000_0000_0002),
         name: "Vi".into(),
         is_bot: false,
+        queues: ReadableQueues::All,
     };
 
     let start = StartRequest {

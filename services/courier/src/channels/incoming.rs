@@ -5,6 +5,7 @@ use super::IncomingMessage;
 use super::channel::Channel;
 use super::store::SenderThread;
 use crate::conversations::{Arrival, hash_fields, hashed_message_id, visitor_origin};
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{
     Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_EMAIL_BYTES,
     MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, MessageReferral, MessageSource,
@@ -254,7 +255,14 @@ impl Channel {
         let site = self.site.id.clone();
         let id = self.sender_id("").as_uuid();
         let name = self.config.title.as_str().into();
-        let app = Principal { site, role: UserRole::Supervisor, id, name, is_bot: true };
+        let app = Principal {
+            site,
+            role: UserRole::Supervisor,
+            id,
+            name,
+            is_bot: true,
+            queues: ReadableQueues::All,
+        };
         let files = self.download_files(thread, &echo.files, Instant::now() + ECHO_FILE_TIME).await;
         let markdown = Vec::from_iter(echo.text.lines().map(escape_markdown)).join("\n");
         let ReceivedMessage { client_msg_id, text, attachments, .. } =

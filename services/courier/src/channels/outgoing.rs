@@ -13,6 +13,7 @@ use crate::conversations::hash_fields;
 use crate::event_pages::read_events;
 use crate::files::read_file;
 use crate::follow::{EventBatch, NextCall, SUBSCRIBER_BACKOFF};
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{Command, DeliveryState, SENDING_PATIENCE};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
@@ -62,7 +63,12 @@ impl Channel {
         let mut history = ChannelHistory { channel, limits, events: Vec::new() };
         let mut oldest = Seq::ZERO;
         loop {
-            let query = EventPageQuery::forwards(conversation, None, oldest, EVENTS_PER_PAGE);
+            let query = EventPageQuery::forwards(
+                conversation,
+                SystemRight::Delivery,
+                oldest,
+                EVENTS_PER_PAGE,
+            );
             let page = read_events(&self.context, EventPageQuery { backwards: true, ..query });
             let (events, has_more) = match page.await {
                 Err(ApiError::NotFound(_)) => return Ok(history),

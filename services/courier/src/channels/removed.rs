@@ -6,6 +6,7 @@ use crate::CourierContext;
 use crate::conversations::report_delivery;
 use crate::event_pages::read_events;
 use crate::follow::EventBatch;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{EventBody, is_messenger};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_desk_core::channels::{CHANNEL_PATIENCE, ChannelHistory};
@@ -58,7 +59,9 @@ async fn fail_answers(
     let mut history = ChannelHistory { channel: channel.into(), limits, events: Vec::new() };
     loop {
         let after = history.events.last().map_or(cursor, |event| event.seq);
-        match read_events(context, EventPageQuery::forwards(id, None, after, 200)).await {
+        match read_events(context, EventPageQuery::forwards(id, SystemRight::Delivery, after, 200))
+            .await
+        {
             Ok((events, _)) if events.is_empty() => break,
             Ok((events, _)) => history.events.extend(events),
             Err(error) if error.is_retryable() => return Err(error),

@@ -23,6 +23,7 @@ use crate::follow::{
     BatchOutcome, CourierJob, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
     SubscriberStart, WorkPlace,
 };
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{QueueId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
@@ -114,7 +115,11 @@ impl PushSubscriber {
 
         if !plan.pushes.is_empty() {
             // The batch may lack the staff's read position.
-            let summary = self.context.sessions.read_conversation_summary(id, None).await?;
+            let summary = self
+                .context
+                .sessions
+                .read_conversation_summary(id, SystemRight::Delivery.into())
+                .await?;
             let planner = PushPlanner { summary: &summary, ..planner };
             plan = planner.plan_pushes(&batch.events);
 

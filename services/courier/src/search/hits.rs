@@ -9,7 +9,6 @@ use frontdesk_desk_core::search::{
     ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, SearchFilter, name_matches_query,
     searchable_text,
 };
-use frontdesk_desk_core::site::queue_limit::ReadableQueues;
 use frontdesk_desk_rpc::search::SearchPageRequest;
 use frontdesk_proto::convert::{
     customer_address_to_proto, event_from_proto, participant_to_proto,
@@ -43,16 +42,11 @@ impl FoundPage {
 pub(super) struct HitReader<'r> {
     context: &'r CourierContext,
     reader: &'r Principal,
-    queues: ReadableQueues,
 }
 
 impl<'r> HitReader<'r> {
-    pub(super) fn new(
-        context: &'r CourierContext,
-        reader: &'r Principal,
-        queues: ReadableQueues,
-    ) -> Self {
-        Self { context, reader, queues }
+    pub(super) fn new(context: &'r CourierContext, reader: &'r Principal) -> Self {
+        Self { context, reader }
     }
 
     /// Gives each visitor the name of their record, unless it may be hidden from the reader.
@@ -60,7 +54,7 @@ impl<'r> HitReader<'r> {
         &self,
         summaries: &mut [ConversationSummary],
     ) -> Result<(), ApiError> {
-        let is_limited = self.queues.is_limited();
+        let is_limited = self.reader.is_limited();
         let naming =
             self.context.store.apply_customer_names(&self.reader.site, summaries, is_limited);
         Ok(naming.await?)
@@ -75,7 +69,7 @@ impl<'r> HitReader<'r> {
         let mut rest = filter.clone();
         let name =
             std::mem::take(if filter.name.is_empty() { &mut rest.text } else { &mut rest.name });
-        if name.trim().is_empty() || filter.customer.is_some() || self.queues.is_limited() {
+        if name.trim().is_empty() || filter.customer.is_some() || self.reader.is_limited() {
             return Ok(None);
         }
 
@@ -99,7 +93,7 @@ impl<'r> HitReader<'r> {
     ) -> Result<FoundPage, ApiError> {
         let mut matches = Vec::new();
         for query in queries {
-            let query = query.after_page(page.after).readable_by(self.reader, &self.queues);
+            let query = query.after_page(page.after).readable_by(self.reader);
             let found = self
                 .context
                 .store
@@ -122,14 +116,18 @@ impl<'r> HitReader<'r> {
         Ok(FoundPage { summaries, next_page })
     }
 
-    /// `None` if the conversation is erased, or if the reader may not read it.
+    /// `None` if the conversation is erased, or if the reader may not read it. The index may be
+    /// behind, so the owner has the last word.
     async fn read_summary(
         &self,
         conversation: ConversationId,
     ) -> Result<Option<ConversationSummary>, ApiError> {
-        let reader = Some(self.reader.clone());
-        match self.context.sessions.read_conversation_summary(conversation, reader).await {
-            Ok(summary) if !self.queues.allow_reading(self.reader, &summary) => Ok(None),
+        match self
+            .context
+            .sessions
+            .read_conversation_summary(conversation, self.reader.into())
+            .await
+        {
             Ok(summary) => Ok(Some(summary).filter(|summary| !summary.erased)),
             Err(ApiError::NotFound(_)) => Ok(None),
             Err(error) => Err(error),

@@ -11,7 +11,6 @@ use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_desk_core::search::{IndexQuery, SearchFilter};
 use frontdesk_desk_core::site::SiteConfig;
-use frontdesk_desk_core::site::queue_limit::ReadableQueues;
 use frontdesk_desk_rpc::search::{Search, SearchPageRequest};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
@@ -45,12 +44,11 @@ impl Search for SearchService {
     async fn search_conversations(
         &self,
         reader: &Principal,
-        queues: ReadableQueues,
         filter: SearchFilter,
         page: SearchPageRequest,
     ) -> Result<v1::SearchConversationsResponse, ApiError> {
         let incomplete = self.indexer.is_index_incomplete(&reader.site).await?;
-        let hit_reader = HitReader::new(&self.context, reader, queues);
+        let hit_reader = HitReader::new(&self.context, reader);
         let mut query = IndexQuery::from_filter(&reader.site, &filter);
         if let Some((visitors, addresses)) = &filter.customer {
             query = query.of_person(visitors, addresses);

@@ -4,6 +4,7 @@
 use crate::CourierContext;
 use crate::event_pages::read_events_before;
 use crate::follow::EventBatch;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::time::{Millis, Timestamp};
@@ -32,7 +33,10 @@ pub(super) async fn find_unread_step<'e>(
     }
 
     // Reading is no event, so only the conversation's owner knows the present position.
-    let summary = context.sessions.read_conversation_summary(batch.summary.id, None).await?;
+    let summary = context
+        .sessions
+        .read_conversation_summary(batch.summary.id, SystemRight::Delivery.into())
+        .await?;
     if list_unread(&summary, &batch.events).is_empty() {
         return Ok(UnreadStep::Nothing);
     }

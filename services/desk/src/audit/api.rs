@@ -2,6 +2,7 @@
 
 use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::error::DeskError;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::principal::Principal;
 use frontdesk_desk_core::audit::{
     AuditActorFilter, AuditAuthor, AuditEntry, AuditQuery, MAX_PAGE_ENTRIES,
@@ -48,7 +49,14 @@ async fn list_audit_entries(
 
 fn audit_entry_to_proto(entry: AuditEntry) -> v1::AuditEntry {
     let AuditAuthor { at, id, name, role, network_address } = entry.author;
-    let actor = Principal { site: entry.site, role, id: id.as_uuid(), name, is_bot: false };
+    let actor = Principal {
+        site: entry.site,
+        role,
+        id: id.as_uuid(),
+        name,
+        is_bot: false,
+        queues: ReadableQueues::All,
+    };
     v1::AuditEntry {
         id: entry.id.to_string(),
         at: Some(timestamp_to_proto(at)),

@@ -7,12 +7,13 @@ pub(crate) mod store_tests;
 
 use crate::api::{ApiCall, FeatureHandlers};
 use crate::blocks::store::VisitorBlockRemoval;
-use crate::customers::{find_queue_limit, reject_hidden_customer};
+use crate::customers::reject_hidden_customer;
 use crate::error::DeskError;
 use crate::feature::Feature;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{
-    Command, CommandEnvelope, CommandError, ConversationPhase, ConversationSummary, EventBody,
+    Command, CommandEnvelope, ConversationPhase, ConversationSummary, EventBody,
 };
 use frontdesk_core::ids::{Seq, VisitorId};
 use frontdesk_core::limits::visitor_block::{
@@ -61,11 +62,7 @@ async fn block_visitor(
     request: v1::BlockVisitorRequest,
 ) -> Result<v1::VisitorBlock, DeskError> {
     let conversation = request.conversation_id.parse()?;
-    let reader = Some(call.caller.clone());
-    let summary = call.sessions.read_conversation_summary(conversation, reader).await?;
-    if !find_queue_limit(&call).await?.unwrap_or_default().allow_reading(&call.caller, &summary) {
-        return Err(ApiError::from(CommandError::NotFound).into());
-    }
+    let summary = call.read_summary(conversation).await?;
     if !may_block_visitor(&call.caller, &summary) {
         return Err(DeskError::Forbidden(
             "only the chat's agent or a supervisor may do this".into(),
@@ -137,7 +134,7 @@ async fn load_doubtful_sender(
     loop {
         let query = EventPageQuery {
             conversation: summary.id,
-            principal: None,
+            authority: SystemRight::CustomerRecords.into(),
             exclusive_start: end,
             limit: EVENTS_PER_PAGE,
             backwards: true,
@@ -195,7 +192,9 @@ async fn reject_block_beyond_own_queues(
     cause: &ConversationSummary,
     reach: BlockReach,
 ) -> Result<(), DeskError> {
-    let Some(queues) = find_queue_limit(call).await? else { return Ok(()) };
+    if !call.caller.is_limited() {
+        return Ok(());
+    }
     if reach == BlockReach::Visitor {
         reject_hidden_customer(call, VisitorId::from_uuid(cause.visitor.id)).await?;
     }
@@ -208,9 +207,7 @@ async fn reject_block_beyond_own_queues(
             cause.is_readable_in_widget() || cause.last_customer_message.is_some()
         }
     };
-    if rests_on_customer
-        && affected.iter().all(|summary| queues.allow_assigning(&call.caller, summary))
-    {
+    if rests_on_customer && affected.iter().all(|summary| call.caller.is_within_limits(summary)) {
         return Ok(());
     }
 

@@ -1,7 +1,6 @@
 //! The canned replies that agents save for themselves. No colleague reads or changes them.
 
 use crate::api::{ApiCall, FeatureHandlers, parse_optional};
-use crate::customers::find_queue_limit;
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::validate::normalize_name;
@@ -61,11 +60,7 @@ async fn load_escaped_customer_name(
     call: &ApiCall,
     id: ConversationId,
 ) -> Result<String, DeskError> {
-    let summary = call.sessions.read_conversation_summary(id, Some(call.caller.clone())).await?;
-    let limit = find_queue_limit(call).await?;
-    if limit.is_some_and(|queues| !queues.allow_reading(&call.caller, &summary)) {
-        return Err(DeskError::NotFound("conversation"));
-    }
+    let summary = call.read_summary(id).await?;
     Ok(escape_markdown(&summary.visitor.name))
 }
 

@@ -2,7 +2,7 @@
 //! audit log must get only the names of settings.
 
 use crate::api::{ApiCall, FeatureHandlers, parse_optional};
-use crate::customers::{find_queue_limit, require_right_to_vouch};
+use crate::customers::require_right_to_vouch;
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::conversation::{
@@ -128,14 +128,7 @@ async fn delete_channel(
 }
 
 async fn find_conversation(call: &ApiCall, id: &str) -> Result<ConversationSummary, DeskError> {
-    let summary =
-        call.sessions.read_conversation_summary(id.parse()?, Some(call.caller.clone())).await?;
-    match find_queue_limit(call).await? {
-        Some(queues) if !queues.allow_reading(&call.caller, &summary) => {
-            Err(DeskError::NotFound("conversation"))
-        }
-        _ => Ok(summary),
-    }
+    call.read_summary(id.parse()?).await
 }
 
 async fn get_reply_window(
@@ -153,7 +146,7 @@ async fn create_customer_link(
     request: v1::CreateCustomerLinkRequest,
 ) -> Result<v1::CustomerLink, DeskError> {
     let summary = find_conversation(&call, &request.conversation_id).await?;
-    require_right_to_vouch(&call).await?;
+    require_right_to_vouch(&call)?;
     if !summary.may_disclose(Disclosure::JoinCode) {
         let reason = "the code could reach a stranger: the conversation has recipients in Cc, \
                       or an address that is unchecked or was corrected";

@@ -6,8 +6,7 @@ mod tests;
 use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::conversations::derive_id;
 use crate::customers::{
-    DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, apply_attribute_edits, find_queue_limit,
-    load_visible_company,
+    DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, apply_attribute_edits, load_visible_company,
 };
 use crate::error::DeskError;
 use crate::feature::Feature;
@@ -60,7 +59,7 @@ async fn list_companies(
     let limit = resolve_page_limit(request.page_size, DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT)?;
     let query = check_filter_text("query", request.query)?;
     let after = check_filter_text("page_token", request.page_token)?;
-    if find_queue_limit(&call).await?.is_some() {
+    if call.caller.is_limited() {
         return Ok(v1::ListCompaniesResponse::default());
     }
 
@@ -159,7 +158,7 @@ async fn try_company_edits(
 ) -> Result<Option<v1::Company>, DeskError> {
     let site = call.desk.load_site_config(call.site()).await?;
     let new = edit_company(&site, old, edits)?;
-    if find_queue_limit(call).await?.is_some() {
+    if call.caller.is_limited() {
         return Err(DeskError::Forbidden("only an agent of all queues may edit companies".into()));
     }
     if new == *old {

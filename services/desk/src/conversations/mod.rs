@@ -7,12 +7,12 @@ pub(crate) mod tests;
 
 use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::customers::{
-    CustomerView, find_or_create_customer, find_queue_limit, load_customer_view,
-    require_right_to_vouch,
+    CustomerView, find_or_create_customer, load_customer_view, require_right_to_vouch,
 };
 use crate::error::DeskError;
 use crate::feature::Feature;
 use first_files::{return_draft_files, take_draft_files};
+use frontdesk_core::access::{ReadableQueues, SystemRight};
 use frontdesk_core::addresses::ClaimedAddress;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ContactDetails, EMAIL_ATTRIBUTE, MAX_NAME_CHARS, MAX_TEXT_BYTES,
@@ -57,7 +57,7 @@ async fn create_conversation(
     request: CreateConversationRequest,
 ) -> Result<v1::ConversationState, DeskError> {
     let id = ConversationId::from_uuid(derive_id(&call, "conversation"));
-    let read_summary = || call.sessions.read_conversation_summary(id, None);
+    let read_summary = || call.sessions.read_conversation_summary(id, SystemRight::Creation.into());
     let mut summary = match read_summary().await {
         Err(ApiError::NotFound(_)) => {
             if call.desk.store.is_conversation_deleted(id).await? {
@@ -69,8 +69,7 @@ async fn create_conversation(
         repeated => {
             // A repetition must not show what has happened since in a queue of others.
             let summary = repeated?;
-            let limit = find_queue_limit(&call).await?;
-            if limit.is_some_and(|queues| !queues.allow_assigning(&call.caller, &summary)) {
+            if !call.caller.is_within_limits(&summary) {
                 let conversation_id = id.to_string();
                 return Ok(v1::ConversationState { conversation_id, ..Default::default() });
             }
@@ -80,7 +79,7 @@ async fn create_conversation(
 
     // The courier would do this a moment later, but the caller may ask for the customer at once.
     call.desk.store.link_customer(&summary, &[]).await?;
-    let is_limited = find_queue_limit(&call).await?.is_some();
+    let is_limited = call.caller.is_limited();
     let named = std::slice::from_mut(&mut summary);
     call.desk.store.apply_customer_names(call.site(), named, is_limited).await?;
     Ok(summary_to_conversation_state(&summary, Audience::Internal))
@@ -148,7 +147,14 @@ async fn start_conversation(
     let site = site.id.clone();
     let role = UserRole::Visitor;
     let id = id.as_uuid();
-    let origin = Origin::Client(Principal { site, role, id, name: name.into(), is_bot: false });
+    let origin = Origin::Client(Principal {
+        site,
+        role,
+        id,
+        name: name.into(),
+        is_bot: false,
+        queues: ReadableQueues::All,
+    });
     let started =
         call.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await;
     if started.as_ref().is_err_and(|error| !error.is_retryable()) {
@@ -233,7 +239,7 @@ async fn choose_visitor(
 
     // A form counts as the customer's own, and the link to a typed address would open it.
     if kind == Form {
-        require_right_to_vouch(call).await?;
+        require_right_to_vouch(call)?;
     }
 
     let given = address.map(|address| Arc::<str>::from(address.as_str()));

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::test_api::TestApi;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::visitor_ids::email_visitor_id;
 
 fn first_message(kind: FirstMessageKind) -> CreateConversationRequest {
@@ -68,7 +69,8 @@ pub(crate) async fn limit_agent_to_sales(api: &TestApi) -> Principal {
     api.call(v1::ApplyConfigurationRequest { document, ..Default::default() }).await.unwrap();
     let accounts = api.desk.store.list_accounts(&"demo".parse().unwrap()).await.unwrap();
     let alex = accounts.iter().find(|account| account.email.starts_with("agent@")).unwrap();
-    frontdesk_fakes::test_principal(UserRole::Agent, alex.id.as_uuid())
+    let queues = ReadableQueues::from_served_queues(&alex.profile.queues);
+    Principal { queues, ..frontdesk_fakes::test_principal(UserRole::Agent, alex.id.as_uuid()) }
 }
 
 #[tokio::test]

@@ -5,6 +5,7 @@ use crate::api::ApiCall;
 use crate::conversations::derive_id;
 use crate::error::DeskError;
 use bytes::Bytes;
+use frontdesk_core::access::{ReadableQueues, SystemRight};
 use frontdesk_core::conversation::{
     Attachment, Command, CommandEnvelope, ConversationSummary, CopiedMessage, Event, LinkKind,
     LinkedOpening,
@@ -57,7 +58,8 @@ pub(super) async fn start_linked_conversation(
     mut opening: LinkedOpening,
 ) -> Result<ConversationSummary, DeskError> {
     let conversation = ConversationId::from_uuid(derive_id(call, "conversation"));
-    match call.sessions.read_conversation_summary(conversation, None).await {
+    match call.sessions.read_conversation_summary(conversation, SystemRight::Creation.into()).await
+    {
         Err(ApiError::NotFound(_)) => {}
         repeated => return Ok(repeated?),
     }
@@ -72,8 +74,14 @@ pub(super) async fn start_linked_conversation(
 
     let Participant { id, name, .. } = reader;
     let site = source.site.clone();
-    let origin =
-        Origin::Client(Principal { site, role: UserRole::Visitor, id, name, is_bot: false });
+    let origin = Origin::Client(Principal {
+        site,
+        role: UserRole::Visitor,
+        id,
+        name,
+        is_bot: false,
+        queues: ReadableQueues::All,
+    });
     let command = Command::StartLinked(Box::new(opening));
     let started =
         call.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await;
@@ -82,7 +90,7 @@ pub(super) async fn start_linked_conversation(
     let is_rejected = started.as_ref().is_err_and(|error| !error.is_retryable());
     change_file_states(call, &files, Sending, if is_rejected { Uploaded } else { Sent }).await?;
     started?;
-    Ok(call.sessions.read_conversation_summary(conversation, None).await?)
+    Ok(call.sessions.read_conversation_summary(conversation, SystemRight::Creation.into()).await?)
 }
 
 /// The sweep removes the copies if the call ends here.

@@ -17,12 +17,11 @@ use crate::api::{ApiCall, FeatureHandlers};
 use crate::conversations::{
     check_site_sends_email, check_subject_field, choose_owner_of_address, derive_id,
 };
-use crate::customers::find_queue_limit;
 use crate::error::DeskError;
 use crate::feature::Feature;
 use copies::{read_originals, start_linked_conversation};
 use frontdesk_core::conversation::{
-    Command, CommandEnvelope, CommandError, ConversationSummary, LinkKind, LinkedOpening,
+    Command, CommandEnvelope, ConversationSummary, LinkKind, LinkedOpening,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, VisitorId};
@@ -172,21 +171,9 @@ async fn parse_recipient(
     Ok(address)
 }
 
-async fn load_readable(
-    call: &ApiCall,
-    id: ConversationId,
-) -> Result<ConversationSummary, DeskError> {
-    let summary = call.sessions.read_conversation_summary(id, Some(call.caller.clone())).await?;
-    let queues = find_queue_limit(call).await?.unwrap_or_default();
-    match queues.allow_reading(&call.caller, &summary) {
-        true => Ok(summary),
-        false => Err(ApiError::from(CommandError::NotFound).into()),
-    }
-}
-
 /// Fails unless the caller may change the conversation.
 async fn load_and_audit(call: &ApiCall, id: &str) -> Result<ConversationSummary, DeskError> {
-    let summary = load_readable(call, id.parse()?).await?;
+    let summary = call.read_summary(id.parse()?).await?;
     let caller = &call.caller;
     let is_in_charge = caller.role.may_supervise() || summary.assignee_id() == caller.agent_id();
     if (summary.phase.is_live() || caller.is_bot || !caller.role.may_pick()) && !is_in_charge {
@@ -202,7 +189,7 @@ async fn load_and_audit(call: &ApiCall, id: &str) -> Result<ConversationSummary,
 }
 
 async fn describe_conversation(call: &ApiCall, id: ConversationId) -> StateAnswer {
-    Ok(summary_to_conversation_state(&load_readable(call, id).await?, Audience::Internal))
+    Ok(summary_to_conversation_state(&call.read_summary(id).await?, Audience::Internal))
 }
 
 async fn submit_as_caller(

@@ -10,10 +10,9 @@ use crate::api::ApiCall;
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{AgentId, CustomerId, QueueId, SiteId, VisitorId};
+use frontdesk_core::ids::{CustomerId, QueueId, SiteId, VisitorId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_desk_core::customers::{AddressReleases, CustomerFacts, CustomerRecord};
-use frontdesk_desk_core::site::queue_limit::ReadableQueues;
 use frontdesk_desk_store::desk::as_list;
 use frontdesk_desk_store::sql;
 
@@ -34,11 +33,11 @@ pub(super) async fn may_see_customer(
     call: &ApiCall,
     record: &CustomerRecord,
 ) -> Result<bool, DeskError> {
-    let Some(queues) = find_queue_limit(call).await? else { return Ok(true) };
+    if !call.caller.is_limited() {
+        return Ok(true);
+    }
     let summaries = list_conversations_of_record(call, record).await?;
-    Ok(summaries
-        .iter()
-        .any(|one| queues.allow_assigning(&call.caller, one) && record.is_opened_by(one)))
+    Ok(summaries.iter().any(|one| call.caller.is_within_limits(one) && record.is_opened_by(one)))
 }
 
 pub(crate) async fn load_customer_view(
@@ -91,11 +90,10 @@ async fn reject_restricted_adviser(
 
 async fn load_excerpt(call: &ApiCall, visitor: VisitorId) -> Result<CustomerRecord, DeskError> {
     let site = call.site();
-    let queues = find_queue_limit(call).await?.unwrap_or_default();
     let mut served =
         list_latest_conversations(&*call.sessions, site, visitor, MAX_CHECKED_CONVERSATIONS)
             .await?;
-    served.retain(|one| !one.erased && queues.allow_assigning(&call.caller, one));
+    served.retain(|one| !one.erased && call.caller.is_within_limits(one));
 
     let since = served.iter().map(|one| one.started_at).min().ok_or(NO_CUSTOMER)?;
     let mut excerpt = CustomerRecord::new(CustomerId::from_uuid(visitor.as_uuid()), since);
@@ -106,26 +104,15 @@ async fn load_excerpt(call: &ApiCall, visitor: VisitorId) -> Result<CustomerReco
     Ok(excerpt)
 }
 
-/// `None` if the caller sees all customers.
-pub(crate) async fn find_queue_limit(call: &ApiCall) -> Result<Option<ReadableQueues>, DeskError> {
-    if call.caller.role.may_supervise() {
-        return Ok(None);
-    }
-    let site = call.site();
-    let agent = AgentId::from_uuid(call.caller.id);
-    let config = call.desk.find_site_config(site).await?;
-    let account = call.desk.find_agent_account(site, agent).await?;
-    let (config, account) = config.zip(account).ok_or(DeskError::NotFound("account"))?;
-    Ok(Some(ReadableQueues::of_account(&config, &account)).filter(ReadableQueues::is_limited))
-}
-
 /// First asks the inbox, which is faster than `may_see_customer`, but may be behind and ignores
 /// guests.
 pub(super) async fn retain_visible(
     call: &ApiCall,
     records: &mut Vec<CustomerRecord>,
 ) -> Result<(), DeskError> {
-    let Some(queues) = find_queue_limit(call).await? else { return Ok(()) };
+    if !call.caller.is_limited() {
+        return Ok(());
+    }
     let select = sql!(
         "SELECT DISTINCT visitor, queue, coalesce(assignee = $3, false) FROM inbox
         WHERE site = $1 AND visitor = ANY($2) AND phase <> 'erased'",
@@ -135,7 +122,7 @@ pub(super) async fn retain_visible(
     );
     let mut rows: Vec<(VisitorId, QueueId, bool)> =
         call.desk.store.fetch_all(select, |r| Ok((r.read()?, r.read_name()?, r.read()?))).await?;
-    rows.retain(|(_, queue, is_assignee)| *is_assignee || queues.include(queue));
+    rows.retain(|(_, queue, is_assignee)| *is_assignee || call.caller.queues.include(queue));
     for record in std::mem::take(records) {
         let is_listed = rows.iter().any(|(visitor, ..)| record.visitors.contains(visitor));
         if is_listed && may_see_customer(call, &record).await? {
@@ -194,10 +181,12 @@ pub(super) async fn reject_partly_hidden_customer(
     call: &ApiCall,
     record: &CustomerRecord,
 ) -> Result<(), DeskError> {
-    let Some(queues) = find_queue_limit(call).await? else { return Ok(()) };
+    if !call.caller.is_limited() {
+        return Ok(());
+    }
     let summaries = list_conversations_of_record(call, record).await?;
     if !may_omit_conversations(&summaries)
-        && summaries.iter().all(|summary| queues.allow_assigning(&call.caller, summary))
+        && summaries.iter().all(|summary| call.caller.is_within_limits(summary))
     {
         return Ok(());
     }
@@ -205,9 +194,9 @@ pub(super) async fn reject_partly_hidden_customer(
 }
 
 /// Cards would show the orders of any person that a limited agent names.
-pub(crate) async fn require_right_to_vouch(call: &ApiCall) -> Result<(), DeskError> {
+pub(crate) fn require_right_to_vouch(call: &ApiCall) -> Result<(), DeskError> {
     let reason = "only an agent of all queues may merge customers, change their identities or add forms to them";
-    find_queue_limit(call).await?.map_or(Ok(()), |_| Err(DeskError::Forbidden(reason.into())))
+    if call.caller.is_limited() { Err(DeskError::Forbidden(reason.into())) } else { Ok(()) }
 }
 
 /// A hidden record counts as none, or a list would tell which addresses and ids belong together.

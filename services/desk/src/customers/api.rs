@@ -1,7 +1,7 @@
 //! The calls that read and change customers. A change that loses a race reads the records again.
 
 use super::access::{
-    CustomerView, find_queue_limit, load_customer_view, load_visible_customer, may_see_customer,
+    CustomerView, load_customer_view, load_visible_customer, may_see_customer,
     reject_partly_hidden_customer, require_right_to_vouch, retain_visible,
 };
 use super::edits::{address_from_proto, apply_edits, check_limits};
@@ -94,7 +94,7 @@ async fn list_visible_customers(
     mut before: Option<CustomerId>,
     limit: u32,
 ) -> Result<(Vec<CustomerRecord>, Option<CustomerId>), DeskError> {
-    let count = 1 + find_queue_limit(call).await?.map_or(limit, |_| MAX_PAGE_LIMIT);
+    let count = 1 + if call.caller.is_limited() { MAX_PAGE_LIMIT } else { limit };
     let mut visible = Vec::new();
     for _ in 0..MAX_SEARCHED_PAGES {
         let mut records = call.desk.store.list_customers(call.site(), query, before, count).await?;
@@ -150,7 +150,7 @@ async fn update_customer(
     }
 
     // A limited agent must not learn whether the record is hidden or missing.
-    let may_create = request.allow_missing && find_queue_limit(&call).await?.is_none();
+    let may_create = request.allow_missing && !call.caller.is_limited();
     let mut attempts = ChangeAttempts::default();
     while attempts.wait_for_next().await {
         let old = match load_visible_customer(&call, &request.customer_id).await {
@@ -179,7 +179,7 @@ async fn merge_customer(
         }
 
         // Even an anonymous record may get an identity later, and would then share it.
-        require_right_to_vouch(&call).await?;
+        require_right_to_vouch(&call)?;
 
         let mut merged = kept.clone();
         merged.merge_with(call.site(), other.clone());
@@ -212,12 +212,12 @@ async fn try_edits(
     // This also strengthens an address that the record has, and verifies it in a conversation.
     if request.add_addresses.iter().any(|added| added.verified) || request.release_removed_addresses
     {
-        require_right_to_vouch(call).await?;
+        require_right_to_vouch(call)?;
     }
     check_new_identities(call, &old, &record).await?;
     reject_replacing_owning_address(call, &record, request).await?;
     if record.verified_visitors(site) != old.verified_visitors(site) {
-        require_right_to_vouch(call).await?;
+        require_right_to_vouch(call)?;
         check_edit_from_conversation(call, &old, &record, &request.conversation_id).await?;
     }
     if !request.remove_addresses.is_empty() {

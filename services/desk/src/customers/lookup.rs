@@ -2,6 +2,7 @@
 
 use crate::api::ApiCall;
 use crate::error::DeskError;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::addresses::EMAIL_CHANNEL;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{SiteId, VisitorId};
@@ -92,7 +93,9 @@ async fn load_customer_of_conversation(
     let is_anonymous = visitor.as_uuid().get_version_num() == 7;
     // Lists leave the signed-in customer out. A damaged conversation must not prevent an erasure.
     if !is_anonymous
-        && let Ok(complete) = sessions.read_conversation_summary(summary.id, None).await
+        && let Ok(complete) = sessions
+            .read_conversation_summary(summary.id, SystemRight::CustomerRecords.into())
+            .await
     {
         summary = complete;
     }

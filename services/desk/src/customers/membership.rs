@@ -1,7 +1,7 @@
 //! Shows and chooses the company of a customer. A limited agent sees a company only through one of
 //! its customers.
 
-use super::access::{find_queue_limit, require_right_to_vouch};
+use super::access::require_right_to_vouch;
 use super::lookup::EXTERNAL_ID_PREFIX;
 use crate::api::ApiCall;
 use crate::error::DeskError;
@@ -20,13 +20,13 @@ pub(crate) async fn load_visible_company(
         Some(external_id) => CompanyKey::ExternalId(external_id),
         None => CompanyKey::Id(id.parse()?),
     };
-    let is_limited = find_queue_limit(call).await?.is_some();
+    let is_limited = call.caller.is_limited();
     let found = call.desk.store.find_company_by_keys(call.site(), &[key]).await?;
     found.filter(|_| !is_limited).ok_or(DeskError::NotFound("company"))
 }
 
 pub(super) async fn choose_membership(call: &ApiCall, id: &str) -> Result<Membership, DeskError> {
-    require_right_to_vouch(call).await?;
+    require_right_to_vouch(call)?;
     Ok(match id {
         "" => Membership::ByDomain,
         "none" => Membership::Excluded,

@@ -17,8 +17,8 @@ mod reply_addresses;
 mod tests;
 
 pub(crate) use access::{
-    CustomerView, apply_visible_names, find_queue_limit, load_customer_view,
-    reject_hidden_customer, require_right_to_vouch, visitors_of_customer,
+    CustomerView, apply_visible_names, load_customer_view, reject_hidden_customer,
+    require_right_to_vouch, visitors_of_customer,
 };
 pub(crate) use api::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT};
 pub(crate) use edits::apply_attribute_edits;

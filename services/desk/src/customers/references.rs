@@ -1,6 +1,6 @@
 //! Finds or creates the customer that a request names for a new conversation.
 
-use super::access::{find_queue_limit, load_visible_customer};
+use super::access::load_visible_customer;
 use super::edits;
 use super::lookup::resolve_customer_id;
 use crate::api::ApiCall;
@@ -38,7 +38,7 @@ pub(crate) async fn find_or_create_customer(
     let store = &call.desk.store;
     let mut facts =
         read_customer_reference(store, call.site(), call.author.at, reference, false).await?;
-    if find_queue_limit(call).await?.is_some() {
+    if call.caller.is_limited() {
         load_visible_customer(call, &facts.visitor.to_string()).await?;
         // Their word must not strengthen the evidence for an address.
         for address in &mut facts.addresses {

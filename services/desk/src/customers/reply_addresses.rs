@@ -1,11 +1,11 @@
 //! Carries a corrected address from a customer's record into their conversations. A removed address
 //! must get no further reply, and its links must open nothing.
 
-use super::access::find_queue_limit;
 use super::edits::address_from_proto;
 use super::lookup::{list_conversations_of_record, parse_customer_id};
 use crate::api::ApiCall;
 use crate::error::DeskError;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{
     AddressCorrection, Command, CommandEnvelope, ConversationSummary, Disclosure,
@@ -29,12 +29,11 @@ pub(super) async fn correct_reply_addresses(
     if request.add_addresses.is_empty() && request.remove_addresses.is_empty() {
         return Ok(());
     }
-    let limit = find_queue_limit(call).await?.unwrap_or_default();
     let summaries = list_conversations_of_record(call, record).await?;
     let vouched_for = find_vouched_visitor(call, request, &summaries);
 
     for summary in &summaries {
-        if !limit.allow_assigning(&call.caller, summary)
+        if !call.caller.is_within_limits(summary)
             || call.caller.is_restricted_adviser(summary.assignee.as_ref())
         {
             continue;
@@ -175,7 +174,12 @@ async fn submit_audited_correction(
     call.sessions.submit_command(envelope).await?;
 
     if !has_address
-        && call.sessions.read_conversation_summary(id, None).await?.email_address.is_some()
+        && call
+            .sessions
+            .read_conversation_summary(id, SystemRight::CustomerRecords.into())
+            .await?
+            .email_address
+            .is_some()
     {
         call.desk.write_audit_entry(entry).await?;
     }

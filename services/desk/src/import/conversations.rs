@@ -8,6 +8,7 @@ use super::store::ImportedIds;
 use crate::customers::{read_customer_reference, store_referenced_customer};
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
+use frontdesk_core::access::{ReadableQueues, SystemRight};
 use frontdesk_core::addresses::EMAIL_CHANNEL;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationHistory, ConversationSummary, EMAIL_ATTRIBUTE,
@@ -61,7 +62,7 @@ pub(super) async fn find_summary(
     context: &FeatureDeps,
     id: ConversationId,
 ) -> Result<Option<ConversationSummary>, ApiError> {
-    match context.sessions.read_conversation_summary(id, None).await {
+    match context.sessions.read_conversation_summary(id, SystemRight::Creation.into()).await {
         Err(ApiError::NotFound(_)) => Ok(None),
         found => found.map(Some),
     }
@@ -197,6 +198,7 @@ impl Importer<'_> {
             id: derive_uuid(site, "visitor", &given.external_id),
             name: given.customer.as_ref().map_or("", |customer| &customer.name).into(),
             is_bot: false,
+            queues: ReadableQueues::All,
         };
         let new_messages = std::mem::take(&mut given.messages);
         Ok(PlannedImport { ids, visitor, customer: None, history, new_messages, warnings })

@@ -3,6 +3,7 @@
 use super::api::API_SOURCE;
 use super::take_back_page;
 use crate::test_api::TestApi;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::{Audience, Origin};
@@ -25,7 +26,11 @@ async fn import(api: &TestApi, site: &str, fields: Value) -> v1::ImportResult {
 }
 
 async fn read_summary(api: &TestApi, id: &str) -> ConversationSummary {
-    api.context.sessions.read_conversation_summary(id.parse().unwrap(), None).await.unwrap()
+    api.context
+        .sessions
+        .read_conversation_summary(id.parse().unwrap(), SystemRight::Maintenance.into())
+        .await
+        .unwrap()
 }
 
 async fn read_messages(api: &TestApi, id: &str) -> Vec<v1::Message> {

@@ -8,8 +8,7 @@ use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
-use frontdesk_desk_core::inbox::{DEFAULT_LIST_SIZE, InboxReader, ListAudience};
-use frontdesk_desk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_core::inbox::{DEFAULT_LIST_SIZE, ListAudience};
 use frontdesk_desk_rpc::desk_api::{ListEntry, resolve_page_limit, summary_to_list_entry};
 use frontdesk_desk_rpc::list_requests::{
     format_list_token, micros_from_proto, micros_to_proto, parse_list_filter, parse_list_token,
@@ -105,9 +104,8 @@ pub(super) async fn open_list<'a>(
     request: &v1::ListConversationsRequest,
 ) -> Result<InboxList<'a>, DeskError> {
     let site = call.site();
-    let agent = AgentId::from_uuid(call.caller.id);
     let config = call.desk.load_site_config(site).await?;
-    let mut filter = parse_list_filter(request, &config, agent)?;
+    let mut filter = parse_list_filter(request, &config, &call.caller)?;
     if !request.customer_id.is_empty() {
         filter.visitors = Some(visitors_of_customer(call, &request.customer_id).await?);
     }
@@ -115,12 +113,6 @@ pub(super) async fn open_list<'a>(
         let mut members = call.desk.store.list_company_visitors(site, company).await?;
         members.retain(|id| filter.visitors.as_ref().is_none_or(|chosen| chosen.contains(id)));
         filter.visitors = Some(members);
-    }
-    if !call.caller.role.may_supervise() {
-        let account = call.desk.find_agent_account(site, agent).await?;
-        let account = account.ok_or(DeskError::NotFound("account"))?;
-        let queues = ReadableQueues::of_account(&config, &account);
-        filter.limit_to_reader(InboxReader { agent, queues });
     }
 
     let store = &call.desk.store;

@@ -4,14 +4,14 @@ use super::store::InboxList;
 use crate::store::TestDeskStore;
 use crate::test_api::TestApi;
 use crate::test_chats::TestChats;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, VisitorId};
-use frontdesk_core::principal::UserRole;
+use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::inbox::{AlertReader, InboxReader, InboxRow, ListIndex, ListedPhase};
+use frontdesk_desk_core::inbox::{AlertReader, InboxRow, ListIndex, ListedPhase};
 use frontdesk_desk_core::site::SiteConfig;
-use frontdesk_desk_core::site::queue_limit::ReadableQueues;
 use frontdesk_desk_core::work_alerts::AlertKind;
 use frontdesk_desk_rpc::desk_api::ForwardedCall;
 use frontdesk_desk_rpc::list_requests::{alert_to_proto, parse_list_filter, sorting_from_proto};
@@ -140,8 +140,16 @@ async fn alert_keeps_its_time_and_reaches_the_responsible_people(desk: &mut Test
 }
 
 fn open_list(store: &TestDeskStore, request: Value) -> InboxList<'_> {
+    open_list_for(store, request, &test_principal(UserRole::Supervisor, me().as_uuid()))
+}
+
+fn open_list_for<'a>(
+    store: &'a TestDeskStore,
+    request: Value,
+    caller: &Principal,
+) -> InboxList<'a> {
     let request = from_value(request).unwrap();
-    let filter = parse_list_filter(&request, &SITE, me()).unwrap();
+    let filter = parse_list_filter(&request, &SITE, caller).unwrap();
     let now = Timestamp::from_millis(60_000);
     InboxList { store, site: &SITE.id, filter, order: request.order(), now }
 }
@@ -164,11 +172,12 @@ async fn read_all_pages(list: &InboxList<'_>) -> Vec<u128> {
 async fn lists_agree_with_their_definitions(desk: &mut TestDeskStore) {
     add_summaries(desk, 120).await;
     let check = async |request: Value, is_listed: fn(i32) -> bool| {
-        let mut list = open_list(desk, request.clone());
+        let list = open_list(desk, request.clone());
         let mut expected: Vec<u128> = (1..=120).rev().filter(|n| is_listed(*n as i32)).collect();
         assert_eq!(read_all_pages(&list).await, expected, "{request}");
         let queues = ReadableQueues::Only(vec!["sales".parse().unwrap()]);
-        list.filter.reader = Some(InboxReader { agent: me(), queues });
+        let agent = Principal { queues, ..test_principal(UserRole::Agent, me().as_uuid()) };
+        let mut list = open_list_for(desk, request.clone(), &agent);
         expected.retain(|n| [2, 3, 11].iter().any(|divisor| n.is_multiple_of(*divisor)));
         assert_eq!(read_all_pages(&list).await, expected, "{request} for an agent");
         list.filter.visitors =
@@ -246,9 +255,8 @@ fn open_sample_lists(desk: &TestDeskStore) -> Vec<InboxList<'_>> {
         for queues in
             [ReadableQueues::All, ReadableQueues::NONE, only("sales"), only("sales general")]
         {
-            let mut list = open_list(desk, request.clone());
-            list.filter.limit_to_reader(InboxReader { agent: me(), queues });
-            lists.push(list);
+            let agent = Principal { queues, ..test_principal(UserRole::Agent, me().as_uuid()) };
+            lists.push(open_list_for(desk, request.clone(), &agent));
         }
     }
     lists

@@ -40,7 +40,7 @@ fn has_content(event: &Event) -> bool {
 }
 
 async fn read_parts(call: &ApiCall, id: ConversationId) -> Result<ReviewableParts, ApiError> {
-    if call.sessions.read_conversation_summary(id, Some(call.caller.clone())).await?.erased {
+    if call.read_summary(id).await?.erased {
         return Ok(ReviewableParts::default());
     }
 

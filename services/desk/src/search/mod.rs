@@ -2,7 +2,7 @@
 //! gets the ids of the results. It must never get the searched words, which may be personal data.
 
 use crate::api::{ApiCall, FeatureHandlers, parse_optional};
-use crate::customers::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, find_queue_limit, load_customer_view};
+use crate::customers::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, load_customer_view};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::validate::check_filter_text;
@@ -43,9 +43,7 @@ async fn search_conversations(
         filter.customer = Some((record.visitors.iter().copied().collect(), addresses));
     }
 
-    let queues = find_queue_limit(&call).await?.unwrap_or_default();
-    let found =
-        call.courier.search.search_conversations(&call.caller, queues, filter, page).await?;
+    let found = call.courier.search.search_conversations(&call.caller, filter, page).await?;
     // The workspace asks for the customer of each chat that an agent accepts.
     let caller = call.caller.id.to_string();
     let is_own =

@@ -18,7 +18,7 @@ pub(super) fn add_handlers(handlers: &mut FeatureHandlers<VisitorDataService>) {
 }
 
 async fn find_conversation(call: &ApiCall, id: &str) -> Result<ConversationSummary, DeskError> {
-    Ok(call.sessions.read_conversation_summary(id.parse()?, Some(call.caller.clone())).await?)
+    call.read_summary(id.parse()?).await
 }
 
 pub(super) async fn remove_message(

@@ -4,6 +4,7 @@
 use super::service::VisitorDataService;
 use crate::customers::{EMAIL_PREFIX, load_customer, resolve_customer_id};
 use crate::error::DeskError;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{ConversationSummary, EventBody, LinkKind};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
@@ -349,7 +350,11 @@ impl VisitorDataService {
         &self,
         conversation: ConversationId,
     ) -> Result<Option<ConversationSummary>, ApiError> {
-        ignore_damage(self.sessions.read_conversation_summary(conversation, None).await)
+        ignore_damage(
+            self.sessions
+                .read_conversation_summary(conversation, SystemRight::Privacy.into())
+                .await,
+        )
     }
 }
 

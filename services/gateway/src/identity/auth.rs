@@ -9,6 +9,7 @@ use crate::identity::api_keys::{is_api_key_revoked, verify_api_key};
 use crate::identity::conversation_links::check_link_not_ended;
 use crate::identity::customers::{check_anonymous_visitors_allowed, issue_customer_token};
 use crate::identity::proof_of_work::verify_proof;
+use crate::identity::queue_limit::load_readable_queues;
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::tokens::{TokenContent, VerifiedToken};
 use frontdesk_core::ids::VisitorId;
@@ -130,7 +131,7 @@ pub(crate) async fn authenticate_bearer(
     Ok(token)
 }
 
-/// Returns the caller as their account describes them now.
+/// Returns the caller as their account describes them now, with their limits.
 pub(crate) async fn check_not_revoked(
     shared: &IdentityState,
     VerifiedToken { principal, generation, basis, .. }: &VerifiedToken,
@@ -152,7 +153,8 @@ pub(crate) async fn check_not_revoked(
     if is_api_key_revoked(shared, &principal.site, basis).await? {
         return Err(ApiError::Unauthenticated("the API key is revoked or expired".into()));
     }
-    Ok(principal_of_account(&account))
+    let queues = load_readable_queues(&shared.deps, &account).await?;
+    Ok(Principal { queues, ..principal_of_account(&account) })
 }
 
 /// Whether the account still accepts a token of this generation. A bot's token ends when the

@@ -2,6 +2,7 @@
 
 use super::session_basis::SessionBasis;
 use super::state::IdentityState;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_rpc::ApiError;
 use ring::digest::{SHA256, digest};
@@ -19,7 +20,12 @@ pub(crate) async fn check_link_not_ended(
     basis: &SessionBasis,
 ) -> Result<(), ApiError> {
     let SessionBasis::ConversationLink { conversation, .. } = basis else { return Ok(()) };
-    match shared.deps.sessions.read_conversation_summary(*conversation, None).await {
+    match shared
+        .deps
+        .sessions
+        .read_conversation_summary(*conversation, SystemRight::LinkCheck.into())
+        .await
+    {
         Ok(summary) if current_link_basis(&summary).as_ref() == Some(basis) => Ok(()),
         Err(error) if error.is_retryable() => Err(error),
         _ => Err(ApiError::Unauthenticated("the link is no longer valid".into())),

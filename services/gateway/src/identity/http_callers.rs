@@ -7,6 +7,7 @@ use super::state::IdentityState;
 use super::tokens::VerifiedToken;
 use crate::admission::peer_address::PeerAddress;
 use axum::http::{HeaderMap, header};
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_desk_rpc::api_keys::SentApiKey;
@@ -32,6 +33,7 @@ pub(crate) fn apply_key_scope(
     let has_scope = |scope| token.basis.check_scope(scope).is_ok();
     if token.basis.api_key_id().is_some() && needed.site_wide_scope().is_some_and(has_scope) {
         (token.principal.role, token.principal.is_bot) = (UserRole::Supervisor, true);
+        token.principal.queues = ReadableQueues::All;
         return Ok(());
     }
     token.basis.check_scope(needed)

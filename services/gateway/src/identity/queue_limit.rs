@@ -1,12 +1,26 @@
-//! Applies `limit_agents_to_own_queues`, which the owner of a conversation does not know. Each way
-//! on which a client names a conversation to read must pass here.
+//! Loads the limits that a caller carries to the owners of conversations and to the lists. The
+//! gateway does not apply them itself.
 
 use crate::deps::GatewayDeps;
-use frontdesk_core::conversation::{CommandError, ConversationSummary};
-use frontdesk_core::ids::{AgentId, ConversationId};
+use frontdesk_core::access::ReadableQueues;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::Principal;
-use frontdesk_desk_core::site::queue_limit::{ReadableQueues, is_uninvolved_agent};
+use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_rpc::ApiError;
+
+/// The value of `Principal::queues`.
+pub(crate) async fn load_readable_queues(
+    deps: &GatewayDeps,
+    account: &AgentAccount,
+) -> Result<ReadableQueues, ApiError> {
+    // No setting limits these accounts further, so their calls need not depend on the site.
+    if !account.role.reads_like_agent() || account.profile.queues.is_empty() {
+        return Ok(ReadableQueues::widest_for(account.role));
+    }
+    let site = deps.load_site(&account.site).await?;
+    Ok(account.readable_queues(&site))
+}
 
 /// `NotFound` if the reader may not know of the conversation.
 pub(crate) async fn load_readable_summary(
@@ -14,24 +28,5 @@ pub(crate) async fn load_readable_summary(
     reader: &Principal,
     id: ConversationId,
 ) -> Result<ConversationSummary, ApiError> {
-    let summary = deps.sessions.read_conversation_summary(id, Some(reader.clone())).await?;
-    check_queue_limit(deps, reader, &summary).await?;
-    Ok(summary)
-}
-
-pub(crate) async fn check_queue_limit(
-    deps: &GatewayDeps,
-    reader: &Principal,
-    summary: &ConversationSummary,
-) -> Result<(), ApiError> {
-    // An agent's own chats must not depend on the desk.
-    if !is_uninvolved_agent(reader, summary) {
-        return Ok(());
-    }
-    let site = deps.load_site(&reader.site).await?;
-    let account = deps.find_account(&reader.site, AgentId::from_uuid(reader.id)).await?;
-    match account.map(|account| ReadableQueues::of_account(&site, &account)) {
-        Some(queues) if queues.allow_reading(reader, summary) => Ok(()),
-        _ => Err(CommandError::NotFound.into()),
-    }
+    deps.sessions.read_conversation_summary(id, reader.into()).await
 }

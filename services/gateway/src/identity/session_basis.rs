@@ -1,6 +1,7 @@
 //! The credential on which a token rests, and the checks of an API key's scopes and a link's
 //! conversation. Both only take rights away: they never allow what the caller's role forbids.
 
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::SignedCustomer;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
@@ -107,6 +108,8 @@ pub(crate) struct ConnectionCredentials {
     pub(crate) account: Option<Box<AccountOfToken>>,
     /// The key with which a bot has signed in.
     pub(crate) api_key: Option<ApiKeyId>,
+    /// Only for the roles whose limits depend on settings.
+    pub(crate) queue_limit: Option<Box<(AgentId, ReadableQueues)>>,
 }
 
 impl ConnectionCredentials {
@@ -119,7 +122,15 @@ impl ConnectionCredentials {
         let account = principal
             .agent_id()
             .map(|id| Box::new((principal.site.clone(), id, generation, basis.sign_in_id())));
-        Self { site: principal.site.clone(), kid, account, api_key: basis.api_key_id() }
+        let agent = principal.agent_id().filter(|_| principal.role.reads_like_agent());
+        let queue_limit = agent.map(|id| Box::new((id, principal.queues.clone())));
+        Self {
+            site: principal.site.clone(),
+            kid,
+            account,
+            api_key: basis.api_key_id(),
+            queue_limit,
+        }
     }
 
     pub(crate) fn site_and_api_key(&self) -> Option<(&SiteId, ApiKeyId)> {

@@ -4,6 +4,7 @@ use super::session_basis::SessionBasis;
 use super::state::IdentityState;
 use super::token_lifetimes::token_lifetime;
 use super::tokens::{IssuedToken, TokenContent};
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -26,9 +27,17 @@ pub(crate) fn issue_account_token(
 }
 
 pub(crate) fn visitor_principal(site: &SiteId, id: Uuid, name: Arc<str>) -> Principal {
-    Principal { site: site.clone(), role: UserRole::Visitor, id, name, is_bot: false }
+    Principal {
+        site: site.clone(),
+        role: UserRole::Visitor,
+        id,
+        name,
+        is_bot: false,
+        queues: ReadableQueues::All,
+    }
 }
 
+/// Enough for a token. Reading the conversations of others also needs `load_readable_queues`.
 pub(crate) fn principal_of_account(account: &AgentAccount) -> Principal {
     Principal {
         site: account.site.clone(),
@@ -36,6 +45,7 @@ pub(crate) fn principal_of_account(account: &AgentAccount) -> Principal {
         id: account.id.as_uuid(),
         name: account.profile.name.clone(),
         is_bot: account.profile.bot,
+        queues: ReadableQueues::narrowest_for(account.role),
     }
 }
 

@@ -8,6 +8,7 @@ use crate::identity::session_basis::SessionBasis;
 use crate::settings::{TokenAlgorithm, TokenKey};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -253,6 +254,7 @@ impl TokenIssuer {
             id: claims.sub,
             name: claims.name.into(),
             is_bot: claims.basis.api_key_id().is_some(),
+            queues: ReadableQueues::narrowest_for(claims.role),
         };
 
         let basis = claims.basis;

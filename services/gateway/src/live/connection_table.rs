@@ -5,6 +5,7 @@ use crate::identity::session_basis::ConnectionCredentials;
 use crate::identity::tokens::TokenIssuer;
 use crate::live::frames::outbox::Outbox;
 use crate::live::metrics::TransportKind;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::{AgentId, ConnectionId, SiteId};
 use frontdesk_desk_core::identity::sign_in_settings::ApiKeyId;
 use frontdesk_desk_rpc::sign_in::TokenRevocations;
@@ -14,6 +15,14 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
+
+/// The limits that a connection's caller has had since the Hello.
+pub(crate) struct ConnectionLimits {
+    pub(crate) site: SiteId,
+    pub(crate) agent: AgentId,
+    pub(crate) queues: ReadableQueues,
+    pub(crate) outbox: Arc<Outbox>,
+}
 
 /// A connection as shown to operators.
 pub(crate) struct ConnectionStatus {
@@ -109,6 +118,17 @@ impl ConnectionTable {
         accounts.map(|account| account.0.clone()).collect()
     }
 
+    /// The connections whose limits can change with the settings.
+    pub(crate) fn list_connection_limits(&self) -> Vec<ConnectionLimits> {
+        let to_limits = |entry: &ConnectionEntry| {
+            let credentials = entry.credentials.as_ref()?;
+            let (agent, queues) = credentials.queue_limit.as_deref()?.clone();
+            let site = credentials.site.clone();
+            Some(ConnectionLimits { site, agent, queues, outbox: entry.outbox.clone() })
+        };
+        self.0.lock().values().filter_map(to_limits).collect()
+    }
+
     /// Ends connections whose key is no longer accepted.
     pub(crate) fn close_unless_key_accepted(&self, accepts_key: impl Fn(&str) -> bool) {
         self.close_if(CloseCode::TokenRejected, |credentials| !accepts_key(&credentials.kid));
@@ -182,6 +202,7 @@ mod tests {
                 kid: kid.into(),
                 account: None,
                 api_key: None,
+                queue_limit: None,
             };
             table.set_credentials(connection, credentials, &token_issuer);
             assert_eq!(outbox.close_code(), close_code);

@@ -16,6 +16,7 @@
 //! judges a sample. It keeps nothing across a restart, because visitors then connect again.
 
 use crate::deps::GatewayDeps;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::agent_matching::{AgentCandidate, MatchRequest, run_matching_round};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId};
@@ -134,7 +135,7 @@ async fn check_chat(deps: &GatewayDeps, id: ConversationId) -> OfferFinding {
 }
 
 async fn examine_chat(deps: &GatewayDeps, id: ConversationId) -> Result<OfferFinding, ApiError> {
-    let summary = deps.sessions.read_conversation_summary(id, None).await?;
+    let summary = deps.sessions.read_conversation_summary(id, SystemRight::Routing.into()).await?;
     if has_had_offer(&summary) {
         return Ok(OfferFinding::Offered);
     }

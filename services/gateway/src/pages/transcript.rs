@@ -164,7 +164,7 @@ impl TranscriptWriter {
         if self.unwritten_events.is_empty()
             && let Some(after) = self.next_page_after
         {
-            let reader = Some(&self.principal);
+            let reader = &self.principal;
             let query = EventPageQuery::forwards(self.conversation, reader, after, MAX_PAGE_EVENTS);
             let page = read_page_within_budget(&self.shared, &self.requester, query).await?;
             self.next_page_after = page.events.last().map(|e| e.seq).filter(|_| page.has_more);

@@ -7,6 +7,7 @@
 //! | to learn about | begin with |
 //! |---|---|
 //! | the events and commands of a conversation | `conversation`, and `rules` for its automation |
+//! | which conversations a caller may see | `access` |
 //! | agents' status, and the owners of shards | `presence` |
 //! | the order of waiting chats, and who gets one | `queue` and `agent_matching` |
 //! | the settings that a site gives the engine | `engine_config` |
@@ -18,6 +19,7 @@
 #[cfg(test)]
 extern crate self as frontdesk_core;
 
+pub mod access;
 pub mod addresses;
 pub mod agent_matching;
 pub mod cluster;

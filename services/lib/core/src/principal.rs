@@ -1,5 +1,6 @@
 //! The participants of a conversation, and the callers who send commands.
 
+use crate::access::ReadableQueues;
 use crate::ids::{AgentId, SiteId, VisitorId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -136,6 +137,8 @@ pub struct Principal {
     /// Marks an agent as a bot. It changes no rights.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_bot: bool,
+    /// Narrows what the role may see of the conversations of others.
+    pub queues: ReadableQueues,
 }
 
 impl Principal {
@@ -150,6 +153,11 @@ impl Principal {
             UserRole::Supervisor | UserRole::Administrator => ParticipantKind::Supervisor,
         };
         Participant { kind, id: self.id, name: self.name.clone() }
+    }
+
+    /// The events that the caller may see.
+    pub fn audience(&self) -> Audience {
+        if self.role == UserRole::Visitor { Audience::Public } else { Audience::Internal }
     }
 
     /// An API key in a call that a site-wide scope has opened. No bot's account has this role.

@@ -1,7 +1,6 @@
 //! Decides which events cause an email to an agent who has not looked at the conversation. An agent
 //! must never hear of a conversation that they may not read.
 
-use crate::site::queue_limit::ReadableQueues;
 use crate::site::{AgentAccount, SiteConfig};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::{AgentId, Seq};
@@ -112,7 +111,7 @@ pub fn may_notify_account(
     summary: &ConversationSummary,
     account: &AgentAccount,
 ) -> bool {
-    let queues = ReadableQueues::of_account(site, account);
+    let queues = account.readable_queues(site);
     let may_read = account.role.may_supervise()
         || queues.count_as_own(account.id, summary)
         || !summary.phase.is_live() && queues.include(&summary.queue);

@@ -4,9 +4,10 @@
 use super::desk_api::parse_optional;
 use frontdesk_core::conversation::Outcome;
 use frontdesk_core::ids::{AgentId, ConversationId, PriorityId};
+use frontdesk_core::principal::Principal;
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_desk_core::inbox::{
-    InboxFilter, ListFact, ListPosition, ListSorting, ListTerm, ListedPhase,
+    InboxFilter, InboxReader, ListFact, ListPosition, ListSorting, ListTerm, ListedPhase,
 };
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_core::work_alerts::AlertKind;
@@ -31,11 +32,11 @@ const PHASES: [(ListedPhase, ConversationPhase, ListedState); 6] = [
     (ListedPhase::Resolved, ConversationPhase::Resolved, ListedState::Resolved),
 ];
 
-/// Leaves the filter's reader and visitors empty.
+/// Every list begins here, so every list has its caller's limits. Leaves the filter's visitors empty.
 pub fn parse_list_filter(
     request: &ListConversationsRequest,
     site: &SiteConfig,
-    caller: AgentId,
+    caller: &Principal,
 ) -> Result<InboxFilter, ApiError> {
     if request.tags.len() > MAX_FILTER_TAGS {
         return Err(ApiError::invalid_field("tags", format!("has at most {MAX_FILTER_TAGS}")));
@@ -45,7 +46,7 @@ pub fn parse_list_filter(
     }
 
     let parse_agent = |field: &str, text: &str| match text {
-        "me" => Ok(Some(caller)),
+        "me" => Ok(Some(AgentId::from_uuid(caller.id))),
         id => parse_optional(field, id),
     };
     let find_minutes = |name: PriorityId| match site.tickets.find_priority(&name) {
@@ -53,6 +54,7 @@ pub fn parse_list_filter(
         None => Err(ApiError::invalid_field("priority", "is not a priority of this site")),
     };
     let minutes = parse_optional("priority", &request.priority)?.map(find_minutes).transpose()?;
+    let reader = InboxReader::of_caller(caller);
     let terms = [
         match request.assignee.as_str() {
             "none" => Some(ListTerm::unassigned()),
@@ -67,12 +69,13 @@ pub fn parse_list_filter(
         request.needs_attention.then(ListTerm::needs_attention),
         matches!(request.sla(), SlaState::Met | SlaState::Missed)
             .then(|| ListFact::HasMetTargets.with_value(request.sla() == SlaState::Met)),
+        reader.as_ref().and_then(InboxReader::required_term),
     ];
 
     let tags = request.tags.iter().map(|tag| ListFact::Tag.with_value(tag));
     let started_from = request.started_from.as_ref().and_then(timestamp_from_proto);
     Ok(InboxFilter {
-        reader: None,
+        reader,
         excluded_phases: find_excluded_phases(request)?,
         terms: tags.chain(terms.into_iter().flatten()).collect(),
         ratings: request.ratings.clone(),

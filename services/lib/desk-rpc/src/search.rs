@@ -3,7 +3,6 @@
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_desk_core::search::{IndexPosition, SearchFilter};
-use frontdesk_desk_core::site::queue_limit::ReadableQueues;
 use frontdesk_proto::v1;
 use frontdesk_rpc::api::courier::courier_owner_route;
 use frontdesk_rpc::calls::{CallRoute, ToCluster};
@@ -30,7 +29,6 @@ role_calls! {
     pub trait Search {
         async fn search_conversations(
             &reader: Principal,
-            queues: ReadableQueues,
             filter: SearchFilter,
             page: SearchPageRequest,
         ) -> v1::SearchConversationsResponse => search_route(&reader.site);

@@ -3,6 +3,7 @@
 use super::SingleServer;
 use super::error::SingleServerError;
 use crate::operator_identity::current_operator;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_desk_rpc::api_methods::api_methods;
@@ -41,7 +42,14 @@ pub(super) async fn call_desk<R: UnaryRequest>(
     let call = ForwardedCall {
         method: path.into(),
         request: request.encode_to_vec(),
-        caller: Principal { site: site.clone(), role, id, name, is_bot: false },
+        caller: Principal {
+            site: site.clone(),
+            role,
+            id,
+            name,
+            is_bot: false,
+            queues: ReadableQueues::All,
+        },
         sign_in: None,
         author,
         audit_action: method.and_then(|method| method.audit_action.clone()),

@@ -48,6 +48,7 @@ pub(crate) use offer::OfferPlan;
 use crate::calls;
 use crate::deps::RoutingDeps;
 use crate::routed_conversations::HeldCapacity;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::agent_matching::MatchingRules;
 use frontdesk_core::conversation::{Command, ConversationSummary};
 use frontdesk_core::engine_config::EngineConfig;
@@ -137,7 +138,7 @@ impl SagaRunner {
         conversation: ConversationId,
     ) -> Result<Arc<ConversationSummary>, ApiError> {
         let sessions = &self.deps.sessions;
-        let call = || sessions.read_conversation_summary(conversation, None);
+        let call = || sessions.read_conversation_summary(conversation, SystemRight::Routing.into());
         calls::call_with_retries("sessions.summary", call).await.map(Arc::new)
     }
 

@@ -36,7 +36,6 @@ mod visitor_presence;
 
 pub(crate) use deps::{RemovedGateways, ShardDeps};
 pub(crate) use load::{encode_snapshot, payload_for_readers, replay_conversation};
-pub(crate) use run_requests::reader_audience;
 pub(crate) use shard_state::Shard;
 
 use crate::shard_requests::ShardRequest;

@@ -10,6 +10,7 @@ use crate::actor_map::ActorState;
 use crate::mailboxes::MailboxRequest as _;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
 use crate::site_rules::SiteRulesReader;
+use frontdesk_core::access::ReadAuthority;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
     AppliedCommand, Command, CommandError, CommandOutcome, Conversation, ConversationSummary,
@@ -179,14 +180,14 @@ impl Shard {
                 }
                 DeferredReply::Attach(attach_request, answer, result)
             }
-            ShardRequest::ReadSummary { conversation, principal, answer, .. } => {
-                let mut result = summary_for_reader(active, principal.as_ref());
+            ShardRequest::ReadSummary { conversation, authority, answer, .. } => {
+                let mut result = summary_for_reader(active, &authority);
                 if let Ok(summary) = &mut result
-                    && reader_audience(principal.as_ref()) == Audience::Internal
+                    && authority.audience() == Audience::Internal
                 {
                     self.visitor_presence.add_status_to_summary(summary);
                 }
-                DeferredReply::ReadSummary { conversation, principal, answer, result }
+                DeferredReply::ReadSummary { conversation, authority, answer, result }
             }
             ShardRequest::Detach(gateway, _, scope) => {
                 self.detach_gateway(&gateway, id, scope);
@@ -355,8 +356,8 @@ fn build_gateway_attach_reply(
     active: &ActiveConversation,
     request: &GatewayAttachRequest,
 ) -> Result<GatewayAttachReply, ApiError> {
-    let conversation = conversation_if_readable(active, Some(&request.principal))?;
-    let audience = reader_audience(Some(&request.principal));
+    let conversation = conversation_if_readable(active, &request.principal)?;
+    let audience = request.principal.audience();
     let head = conversation.visible_head_seq(audience);
     if request.cursor > head {
         return Err(ApiError::InvalidArgument("the cursor is beyond the last event".into()));
@@ -366,29 +367,21 @@ fn build_gateway_attach_reply(
 
 fn summary_for_reader(
     active: &ActiveConversation,
-    principal: Option<&Principal>,
+    authority: &ReadAuthority,
 ) -> Result<Box<ConversationSummary>, ApiError> {
-    conversation_if_readable(active, principal).map(|conversation| Box::new(conversation.summary()))
+    let conversation = match authority {
+        ReadAuthority::Caller(principal) => conversation_if_readable(active, principal)?,
+        ReadAuthority::System(_) => active.conversation.as_ref().ok_or(CommandError::NotFound)?,
+    };
+    Ok(Box::new(conversation.summary()))
 }
 
 fn conversation_if_readable<'a>(
     active: &'a ActiveConversation,
-    principal: Option<&Principal>,
+    principal: &Principal,
 ) -> Result<&'a Conversation, ApiError> {
     match &active.conversation {
-        Some(conversation)
-            if principal.is_none_or(|principal| conversation.may_read_conversation(principal)) =>
-        {
-            Ok(conversation)
-        }
+        Some(conversation) if conversation.may_read_conversation(principal) => Ok(conversation),
         _ => Err(CommandError::NotFound.into()),
-    }
-}
-
-/// The events that a caller may read. The system (`None`) reads everything.
-pub(crate) fn reader_audience(principal: Option<&Principal>) -> Audience {
-    match principal {
-        Some(principal) if principal.role == UserRole::Visitor => Audience::Public,
-        _ => Audience::Internal,
     }
 }

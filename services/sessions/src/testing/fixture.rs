@@ -2,6 +2,7 @@
 
 use super::{FakeJournal, RecordingBus, RecordingObserver};
 use crate::{SessionsDeps, SessionsService, SessionsSettings};
+use frontdesk_core::access::{ReadAuthority, SystemRight};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, CommandOutcome, Conversation, ConversationSummary, StartRequest,
@@ -99,7 +100,7 @@ impl SessionsFixture {
     }
 
     pub(crate) async fn summary(&self, id: ConversationId) -> ConversationSummary {
-        self.sessions.read_conversation_summary(id, None).await.unwrap()
+        self.sessions.read_conversation_summary(id, SystemRight::Maintenance.into()).await.unwrap()
     }
 
     pub(crate) fn stored_event_count(&self, id: ConversationId) -> usize {
@@ -218,8 +219,9 @@ pub(crate) fn history_query(
     conversation: ConversationId,
     principal: Option<Principal>,
 ) -> EventPageQuery {
-    let exclusive_start = Seq::ZERO;
-    EventPageQuery { conversation, principal, exclusive_start, limit: 1_000, backwards: false }
+    let authority =
+        principal.map_or(ReadAuthority::System(SystemRight::Maintenance), ReadAuthority::Caller);
+    EventPageQuery::forwards(conversation, authority, Seq::ZERO, 1_000)
 }
 
 /// Runs all tasks that are ready, without advancing the time.

@@ -2,6 +2,7 @@
 //! committed and published together.
 
 use crate::testing::*;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Command, CommandOutcome};
 use frontdesk_core::ids::Seq;
@@ -19,7 +20,7 @@ async fn nothing_is_answered_or_published_before_commit() {
     let mut repeated = fixture.submit_command(id, &visitor, message_command("m1"));
     let mut read =
         fixture.submit_command(id, &test_agent(7), Command::MarkRead { seq: Seq::new(5) });
-    let summary = fixture.sessions.read_conversation_summary(id, None);
+    let summary = fixture.sessions.read_conversation_summary(id, SystemRight::Maintenance.into());
     let agent = test_agent(7);
     let attached = fixture.attach_reader(id, &agent, 0);
     let mut summary = Box::pin(summary);

@@ -67,7 +67,7 @@ async fn unrelated_users_get_not_found() {
         let page =
             fixture.sessions.read_event_page(history_query(id, Some(principal.clone()))).await;
         assert!(matches!(page, Err(ApiError::NotFound(_))));
-        let summary = fixture.sessions.read_conversation_summary(id, Some(principal.clone())).await;
+        let summary = fixture.sessions.read_conversation_summary(id, (&principal).into()).await;
         assert!(matches!(summary, Err(ApiError::NotFound(_))));
     }
 }

@@ -4,6 +4,7 @@
 
 use crate::SessionsSettings;
 use crate::testing::*;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{Command, CommandOutcome};
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, Seq};
 use frontdesk_core::principal::{Origin, Participant, Principal};
@@ -243,7 +244,9 @@ fn submit_action(
 
 /// Checks that a reader never gets a state that is ahead of the journal.
 async fn check_summary_is_durable(fixture: &SessionsFixture, id: ConversationId) {
-    if let Ok(summary) = fixture.sessions.read_conversation_summary(id, None).await {
+    if let Ok(summary) =
+        fixture.sessions.read_conversation_summary(id, SystemRight::Maintenance.into()).await
+    {
         let durable = fixture.journal.lock_state().content.records_of(id).len();
         assert!(
             summary.head_seq.get() as usize <= durable,

@@ -1,6 +1,7 @@
 //! Tests of refused appends: answers stay correct, and retries never store a message twice.
 
 use crate::testing::*;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{Activity, Command, CommandOutcome, ConversationPhase};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Origin;
@@ -132,7 +133,10 @@ async fn fenced_shard_rejects_all_requests() {
     let after =
         fixture.submit_command(conversation_id(1), &test_visitor(1), message_command("m2")).await;
     assert!(matches!(after, Err(ApiError::OwnedByOtherNode)));
-    let summary = fixture.sessions.read_conversation_summary(conversation_id(1), None).await;
+    let summary = fixture
+        .sessions
+        .read_conversation_summary(conversation_id(1), SystemRight::Maintenance.into())
+        .await;
     assert!(matches!(summary, Err(ApiError::OwnedByOtherNode)));
 }
 

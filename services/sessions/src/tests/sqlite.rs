@@ -7,6 +7,7 @@ use crate::testing::{
 };
 use crate::{SessionsDeps, SessionsService, SessionsSettings};
 use frontdesk_bus::{Bus as _, LocalBus, Subscription, SubscriptionItem};
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, CommandOutcome, ConversationSummary, ErasedReason,
@@ -131,7 +132,7 @@ async fn messages_survive_restart_without_duplicates() {
         .list_conversation_summaries(visitor.site.clone(), ConversationFilter::AllOfSite, 10)
         .await
         .unwrap();
-    let summary = sessions.read_conversation_summary(id, Some(visitor.clone())).await.unwrap();
+    let summary = sessions.read_conversation_summary(id, (&visitor).into()).await.unwrap();
     assert_eq!((summary.head_seq, summary.visitor_read_seq), (Seq::new(152), Seq::new(100)));
 
     // These two are only as recent as the last change that lists show.
@@ -149,7 +150,7 @@ async fn messages_survive_restart_without_duplicates() {
         page.events.iter().map(|e| e.seq.get()).collect::<Vec<_>>(),
         (1..=153).collect::<Vec<_>>()
     );
-    let stranger = sessions.read_conversation_summary(id, Some(test_agent(8))).await;
+    let stranger = sessions.read_conversation_summary(id, (&test_agent(8)).into()).await;
     assert!(matches!(stranger, Err(ApiError::NotFound(_))));
     sessions.stop().await;
 }
@@ -209,7 +210,7 @@ async fn erasure_during_sends_keeps_seqs_and_removes_text() {
     // 202 earlier events, then the two that end the conversation.
     assert_eq!(collect_published_seqs(&mut subscription, 204).await, (3..=204).collect::<Vec<_>>());
     assert_eq!(erase().await, Ok(CommandOutcome::Done), "erasing again must change nothing");
-    let summary = sessions.read_conversation_summary(id, Some(visitor.clone())).await.unwrap();
+    let summary = sessions.read_conversation_summary(id, (&visitor).into()).await.unwrap();
     assert!(summary.erased && summary.head_seq == Seq::new(204), "{summary:?}");
     let page = sessions.read_event_page(history_query(id, None)).await.unwrap();
     assert_eq!(page.events.len(), 204);
@@ -237,7 +238,8 @@ async fn erasure_works_in_steps_and_continues_after_a_crash() {
     join_all(keys.iter().map(|key| send_as_visitor(&sessions, id, key))).await;
     let too_early = sessions.erase_next_events(id, Seq::ZERO).await;
     assert!(matches!(too_early, Err(ApiError::InvalidState(_))), "{too_early:?}");
-    let summary = sessions.read_conversation_summary(id, None).await.unwrap();
+    let summary =
+        sessions.read_conversation_summary(id, SystemRight::Maintenance.into()).await.unwrap();
     let erasure = PendingErasure::of_conversation(&summary, ErasedReason::Request);
     sessions.add_pending_erasures(vec![erasure.clone()]).await.unwrap();
     let origin = Origin::System;

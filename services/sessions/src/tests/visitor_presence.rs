@@ -70,7 +70,7 @@ async fn agents_do_not_count_and_clients_see_no_presence() {
     fixture.attach_reader(id, &test_agent(7), 0).await.unwrap();
     assert_eq!(visitor_away_since(&fixture, id).await, Some(0));
     let visitor_summary =
-        fixture.sessions.read_conversation_summary(id, Some(test_visitor(1))).await.unwrap();
+        fixture.sessions.read_conversation_summary(id, (&test_visitor(1)).into()).await.unwrap();
     assert_eq!(visitor_summary.alarm_tracker.visitor_connection, None);
 }
 

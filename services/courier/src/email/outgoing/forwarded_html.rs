@@ -5,6 +5,7 @@ use crate::CourierContext;
 use crate::email::sanitiser::build_sanitiser;
 use crate::event_pages::read_events;
 use crate::files::read_file;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{
     Attachment, ConversationSummary, Event, EventBody, LinkKind, MessageOmission, quote_for_forward,
 };
@@ -68,13 +69,8 @@ async fn read_forwarded_messages(
     side: ConversationId,
 ) -> Result<Vec<Event>, ApiError> {
     let read_after = |conversation, exclusive_start, limit| {
-        let query = EventPageQuery {
-            conversation,
-            principal: None,
-            exclusive_start,
-            limit,
-            backwards: false,
-        };
+        let query =
+            EventPageQuery::forwards(conversation, SystemRight::Delivery, exclusive_start, limit);
         read_events(context, query)
     };
     let (opening, _) = read_after(side, Seq::ZERO, 10).await?;

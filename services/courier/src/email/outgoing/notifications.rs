@@ -9,6 +9,7 @@ use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
     WorkPlace,
 };
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::health_kind::HealthKind;
@@ -69,7 +70,11 @@ impl NotificationSubscriber {
         }
 
         // The batch may lack the assignee's read position.
-        let call = self.0.context.sessions.read_conversation_summary(batch.summary.id, None);
+        let call = self
+            .0
+            .context
+            .sessions
+            .read_conversation_summary(batch.summary.id, SystemRight::Delivery.into());
         let summary = call.await?;
         let mut planned = plan_notifications(&summary, &followers, &batch.events);
         planned.retain(|one| batch.now.since(due_at(one)) < NOTIFICATION_LIFETIME);

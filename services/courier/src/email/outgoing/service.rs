@@ -8,6 +8,7 @@ use super::staff_emails::PasswordResetRequest;
 use super::subscriber::EmailSubscriber;
 use crate::follow::{CourierJob, Subscriber};
 use crate::{CourierContext, CourierSettings, CourierStartError};
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::email::EmailAddressHash;
@@ -230,7 +231,11 @@ impl OutgoingEmail for OutgoingEmailService {
         let sessions = &self.mailer.context.sessions;
         // The subscriber may not have seen an erasure yet.
         for conversation in mailbox.conversation_ids() {
-            if sessions.read_conversation_summary(conversation, None).await?.erased {
+            if sessions
+                .read_conversation_summary(conversation, SystemRight::Delivery.into())
+                .await?
+                .erased
+            {
                 mailbox.remove_conversation_emails(conversation);
             }
         }

@@ -16,6 +16,7 @@ use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
     WorkPlace,
 };
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{
     ConversationSummary, Event, EventBody, Exchange, SENDING_PATIENCE, is_messenger,
 };
@@ -190,7 +191,10 @@ impl EmailSubscriber {
     ) -> Result<(ConversationSummary, Vec<Event>), ApiError> {
         let context = &self.0.context;
         let conversation = batch.summary.id;
-        let summary = context.sessions.read_conversation_summary(conversation, None).await?;
+        let summary = context
+            .sessions
+            .read_conversation_summary(conversation, SystemRight::Delivery.into())
+            .await?;
         let mut events = self.read_chat_before_address(batch, &summary).await?;
         events.extend_from_slice(&batch.events);
         if summary.head_seq > batch.last_seq() {

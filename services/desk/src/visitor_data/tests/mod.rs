@@ -12,6 +12,7 @@ use crate::test_chats::TestChats;
 use crate::tests::{demo_site_id, operator_author, read_audit_log, start_demo_desk};
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::addresses::{SenderCheck, Verification};
 use frontdesk_core::conversation::{Attachment, Command, EventBody, LinkKind, SignedCustomer};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
@@ -236,7 +237,11 @@ async fn record_selects_conversations_without_the_courier_and_stays_erased() {
 
     let block = VisitorBlockRecord { site: site.clone(), visitor: eve, ..sample_block(0, 0, 1) };
     desk.store.put_visitor_block(block).await.unwrap();
-    let late = sessions.role.read_conversation_summary(signed_in, None).await.unwrap();
+    let late = sessions
+        .role
+        .read_conversation_summary(signed_in, SystemRight::Maintenance.into())
+        .await
+        .unwrap();
     let included = [ben.to_string()];
     let erased =
         service.erase_or_count_customer(&site, &ada, &included, Some(operator_author())).await;

@@ -1,6 +1,7 @@
 //! Tests that retention erases in time, and deletes the rows afterwards.
 
 use super::*;
+use frontdesk_core::access::SystemRight;
 use frontdesk_desk_core::inbox::InboxRow;
 use frontdesk_desk_store::desk::Row;
 use frontdesk_desk_store::sql;
@@ -177,6 +178,13 @@ async fn erased_conversation_is_deleted_after_a_week_and_stays_away() {
 
         let rows = desk.store.fetch_one(sql!("SELECT count(*) FROM inbox"), Row::read::<u32>).await;
         assert_eq!(rows, Ok(u32::from(exists)));
-        assert_eq!(sessions.role.read_conversation_summary(id, None).await.is_ok(), exists);
+        assert_eq!(
+            sessions
+                .role
+                .read_conversation_summary(id, SystemRight::Maintenance.into())
+                .await
+                .is_ok(),
+            exists
+        );
     }
 }

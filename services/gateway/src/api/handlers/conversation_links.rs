@@ -9,6 +9,7 @@ use crate::identity::conversation_links::current_link_basis;
 use crate::identity::token_issuing::{issue_token_with_lifetime, visitor_principal};
 use crate::identity::tokens::TokenContent;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
@@ -41,7 +42,10 @@ async fn load_summary_of_link(
 ) -> Result<ConversationSummary, ApiError> {
     call.limiter.spend(Resource::VisitorTokens, &call.peer.anonymous_requester(), 1)?;
     let link = call.deps.desk.read_conversation_link(secret, call.now()).await?;
-    call.deps.sessions.read_conversation_summary(link.conversation, None).await
+    call.deps
+        .sessions
+        .read_conversation_summary(link.conversation, SystemRight::LinkCheck.into())
+        .await
 }
 
 fn has_binding(secret: &str, binding: Option<String>) -> bool {

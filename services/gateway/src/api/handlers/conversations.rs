@@ -13,7 +13,7 @@ use crate::live::frames::codec::history_event_to_push;
 use crate::live::requests::common::{DEFAULT_HISTORY_EVENTS, MAX_HISTORY_EVENTS};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
-use frontdesk_core::principal::{Audience, UserRole};
+use frontdesk_core::principal::Audience;
 use frontdesk_desk_rpc::desk_api::resolve_page_limit;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
@@ -58,17 +58,13 @@ pub(super) async fn state_with_customer_name(
     summary_to_conversation_state(&summary, Audience::Internal)
 }
 
-/// An agent who may be limited to queues gets the name that lists show.
+/// An agent who is limited to queues gets the name that lists show.
 async fn find_visible_name(
     call: &Call,
     summary: &ConversationSummary,
 ) -> Result<Option<String>, ApiError> {
     let site = call.site();
-    let role = call.caller().role;
-    let is_limited = role == UserRole::RestrictedAgent
-        || !role.may_supervise()
-            && call.deps.load_site(site).await?.privacy.limit_agents_to_own_queues;
-    if !is_limited {
+    if !call.caller().is_limited() {
         let visitor = VisitorId::from_uuid(summary.visitor.id);
         return call.deps.desk.find_customer_name(site, visitor).await;
     }
@@ -102,7 +98,7 @@ pub(super) async fn read_events(
     after: u32,
     limit: u32,
 ) -> Result<Vec<v1::EventPush>, ApiError> {
-    let query = EventPageQuery::forwards(id, Some(call.caller()), Seq::new(after), limit);
+    let query = EventPageQuery::forwards(id, call.caller(), Seq::new(after), limit);
     let requester = call.peer.signed_in_requester(call.caller());
     let page = read_page_within_budget(call, &requester, query);
     let page = with_deadline(PAGE_DEADLINE, "sessions", page).await?;

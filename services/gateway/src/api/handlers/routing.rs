@@ -2,10 +2,10 @@
 
 use super::table::GatewayHandlers;
 use crate::api::calls::Call;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::queue_routes::{VisitContext, choose_route};
 use frontdesk_desk_core::site::AgentAccount;
-use frontdesk_desk_core::site::queue_limit::ReadableQueues;
 use frontdesk_desk_rpc::convert::{queue_view_to_proto, routing_explanation_to_proto};
 use frontdesk_proto::convert::{
     agent_view_to_agent_state, participant_to_proto, timestamp_from_proto, timestamp_to_proto,

@@ -5,6 +5,7 @@ use crate::admission::file_transfers::{DownloadPlace, attachment_to_proto, open_
 use crate::api::calls::Call;
 use crate::api::state::ApiState;
 use crate::api::streams::{AnswerStream, stopping_error};
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{ConversationSummary, EventBody};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
@@ -139,7 +140,8 @@ async fn send_conversation_pages(
     with_notes: bool,
     pages: &ExportPageSender,
 ) -> Result<(), ApiError> {
-    let complete_summary = shared.deps.sessions.read_conversation_summary(conversation, None);
+    let complete_summary =
+        shared.deps.sessions.read_conversation_summary(conversation, SystemRight::Privacy.into());
     let summary = &complete_summary.await?;
     let mut state = summary_to_conversation_state(summary, Audience::Internal);
     // The events of an action follow the rules below, so the state must not repeat them.

@@ -3,6 +3,7 @@
 //! has the text. Nothing waits for the result.
 
 use crate::live::state::LiveState;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{AttentionRequest, ConversationSummary, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
 use frontdesk_proto::convert::{build_invitation_push, build_mention_push, decode_event};
@@ -67,7 +68,8 @@ async fn load_conversation_invitations_and_mentions(
     agent: AgentId,
     id: ConversationId,
 ) -> Result<Vec<Frame>, ApiError> {
-    let summary = shared.deps.sessions.read_conversation_summary(id, None).await?;
+    let summary =
+        shared.deps.sessions.read_conversation_summary(id, SystemRight::Delivery.into()).await?;
     let mut frames = Vec::new();
     // Only the conversation's owner has the current state, so it is asked again.
     for open_request in summary
@@ -86,7 +88,7 @@ async fn load_invitation_or_mention_frame(
     summary: &ConversationSummary,
     open_request: &AttentionRequest,
 ) -> Result<Option<Frame>, ApiError> {
-    let query = EventPageQuery::single_event(summary.id, None, open_request.seq);
+    let query = EventPageQuery::single_event(summary.id, SystemRight::Delivery, open_request.seq);
     let page = shared.deps.sessions.read_event_page(query).await?;
     let Some(event) = page.events.first().filter(|event| event.seq == open_request.seq) else {
         return Ok(None);

@@ -142,7 +142,7 @@ fn read_missed_events(
 ) -> BoxFuture<'static, CatchUpStepResult> {
     let client = client.clone();
     Box::pin(async move {
-        let query = EventPageQuery::forwards(id, Some(client.principal()), after, MAX_PAGE_EVENTS);
+        let query = EventPageQuery::forwards(id, client.principal(), after, MAX_PAGE_EVENTS);
         let page = read_page_within_budget(&client.shared, &client.requester, query).await;
         CatchUpStepResult::PageRead { id, read_number, page }
     })

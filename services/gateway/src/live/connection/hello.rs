@@ -10,6 +10,7 @@ use crate::identity::api_keys::is_api_key_revoked;
 use crate::identity::auth;
 use crate::identity::conversation_links::check_link_not_ended;
 use crate::identity::page_origins::{CallingPage, check_page_origin};
+use crate::identity::queue_limit::load_readable_queues;
 use crate::identity::session_basis::{ConnectionCredentials, SessionBasis};
 use crate::identity::token_lifetimes::TokenTimes;
 use crate::identity::tokens::{ClientTokenError, VerifiedToken};
@@ -283,6 +284,7 @@ async fn check_account_and_load_profile(
         })?;
     principal.name = account.profile.name.clone();
     principal.is_bot = account.profile.bot;
+    principal.queues = load_readable_queues(&shared.deps, &account).await?;
     Ok(Some(account.profile.clone()))
 }
 

@@ -123,8 +123,6 @@ impl<C: ClientTransport> ClientConnection<C> {
             return self.send_error(id, &error, conversation_for_error(id, &request));
         }
 
-        let is_checked = matches!(request, Request::Send(_))
-            && requests::find_unchecked_conversation(&open.client, &request).is_none();
         match request {
             Request::Hello(_) => {
                 timer.finish(OperationOutcome::Rejected);
@@ -132,9 +130,7 @@ impl<C: ClientTransport> ClientConnection<C> {
                 self.reject_request(id, &error);
             }
             Request::RefreshToken(refresh) => self.start_refresh(id, refresh.token, timer),
-            Request::Send(send)
-                if is_checked && send.attachment_ids.is_empty() && send.answer.is_none() =>
-            {
+            Request::Send(send) if send.attachment_ids.is_empty() && send.answer.is_none() => {
                 self.start_send_message(id, send, timer);
             }
             request => self.start_request(id, request, timer),

@@ -111,7 +111,7 @@ impl ConversationFollower {
             let next = self.shared.registry.next_history_step(id, &self.reader);
             match next {
                 Some(HistoryReadStep::ReadPage { after, read_number }) => {
-                    let principal = Some(&self.reader.principal);
+                    let principal = &self.reader.principal;
                     let query = EventPageQuery::forwards(id, principal, after, MAX_PAGE_EVENTS);
                     match self.shared.deps.sessions.read_event_page(query).await {
                         Ok(page) => {

@@ -2,7 +2,7 @@
 //! follows them.
 
 use crate::deps::with_deadline;
-use crate::identity::queue_limit::{check_queue_limit, load_readable_summary};
+use crate::identity::queue_limit::load_readable_summary;
 use crate::live::client::ConnectedClient;
 use crate::live::client::audit::record_access_once_unless_own;
 use crate::live::client::detaching::{acquire_attach_lock, detach_or_report_visitor_left};
@@ -74,7 +74,6 @@ async fn attach_and_follow(
         let attached = shared.deps.sessions.attach_gateway(request).await?;
         drop(permit);
         if let Some(client) = watching_staff {
-            check_queue_limit(&shared.deps, &reader.principal, &attached.summary).await?;
             record_access_once_unless_own(client, AuditAction::WATCH, &attached.summary).await?;
         }
         if reader_cursor

@@ -43,6 +43,7 @@ fn estimate_json_bytes(page: &EventPage) -> u64 {
 mod tests {
     use super::*;
     use crate::testing::{GatewayFixture, new_reader};
+    use frontdesk_core::access::SystemRight;
     use frontdesk_core::ids::Seq;
     use frontdesk_core::principal::UserRole;
     use uuid::Uuid;
@@ -52,7 +53,7 @@ mod tests {
         let fixture = GatewayFixture::start_with_limit("network_history_bytes_per_second", 1).await;
         let visitor = new_reader(UserRole::Visitor, Uuid::now_v7());
         let id = fixture.sessions.start_conversation(&visitor.principal);
-        let query = EventPageQuery::forwards(id, None, Seq::ZERO, 200);
+        let query = EventPageQuery::forwards(id, SystemRight::Maintenance, Seq::ZERO, 200);
         let read_from = async |address: [u8; 4]| {
             let requester = Requester::from_address(address.into());
             let shared = &fixture.gateway.shared.live;

@@ -4,6 +4,7 @@
 use crate::live::agents::open_requests;
 use crate::live::frames::codec;
 use crate::live::state::LiveState;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, SiteId};
@@ -150,7 +151,8 @@ async fn check_heads_at_owners(
 /// Returns the conversation if its owner did not answer.
 async fn check_heads_at_owner(shared: &LiveState, id: ConversationId) -> Option<ConversationId> {
     let registry = &shared.registry;
-    match shared.deps.sessions.read_conversation_summary(id, None).await {
+    match shared.deps.sessions.read_conversation_summary(id, SystemRight::Maintenance.into()).await
+    {
         Ok(summary) => {
             let behind =
                 registry.detect_missed_events(id, summary.head_seq, summary.public_head_seq);

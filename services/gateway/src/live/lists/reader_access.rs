@@ -1,10 +1,10 @@
 //! The settings that decide which rows a connection gets. Its lists are opened again when they change.
 
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::principal::Principal;
 use frontdesk_desk_core::inbox::{
     AlertReader, InboxFilter, InboxReader, ListAudience, ListIndex, OpenList,
 };
-use frontdesk_desk_core::site::queue_limit::ReadableQueues;
 use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
 use frontdesk_desk_rpc::list_requests::{
     check_lasting_query, parse_list_filter, sorting_from_proto,
@@ -16,6 +16,7 @@ use std::sync::Arc;
 pub(super) struct ReaderAccess {
     site: Arc<SiteConfig>,
     account: Arc<AgentAccount>,
+    caller: Principal,
     /// `None` for a supervisor.
     limit: Option<InboxReader>,
 }
@@ -26,14 +27,11 @@ impl ReaderAccess {
         caller: &Principal,
         account: &Arc<AgentAccount>,
     ) -> Self {
-        let agent = account.id;
-        let is_supervisor = caller.role.may_supervise() && account.role.may_supervise();
-        let queues = ReadableQueues::of_account(site, account);
-        Self {
-            site: site.clone(),
-            account: account.clone(),
-            limit: (!is_supervisor).then_some(InboxReader { agent, queues }),
-        }
+        // The connection ends soon after a change of its limits. Until then, the newer ones count.
+        let role = caller.role.min(account.role);
+        let caller = Principal { role, queues: account.readable_queues(site), ..caller.clone() };
+        let limit = InboxReader::of_caller(&caller);
+        Self { site: site.clone(), account: account.clone(), caller, limit }
     }
 
     pub(super) fn is_made_from(&self, site: &Arc<SiteConfig>, account: &Arc<AgentAccount>) -> bool {
@@ -56,10 +54,7 @@ impl ReaderAccess {
         query: &ListConversationsRequest,
     ) -> Result<(OpenList, InboxFilter), ApiError> {
         check_lasting_query(query)?;
-        let mut filter = parse_list_filter(query, &self.site, self.account.id)?;
-        if let Some(reader) = &self.limit {
-            filter.limit_to_reader(reader.clone());
-        }
+        let filter = parse_list_filter(query, &self.site, &self.caller)?;
         Ok((index.open_list(self.account.id, &filter, sorting_from_proto(query.order())), filter))
     }
 

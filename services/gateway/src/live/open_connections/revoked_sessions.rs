@@ -1,7 +1,9 @@
 //! Ends connections of ended sign-ins, of signed-out accounts, of revoked API keys and of deleted sites.
+//! It also ends those whose caller has other limits now, because a connection keeps its `Principal`.
 
 use crate::identity::conversation_links::check_link_not_ended;
 use crate::identity::session_basis::SessionBasis;
+use crate::live::connection_table::ConnectionLimits;
 use crate::live::frames::outbox::Outbox;
 use crate::live::state::LiveState;
 use frontdesk_core::ids::SiteId;
@@ -74,7 +76,31 @@ async fn close_revoked_sessions(shared: &LiveState, sites: &ChangedSites) -> Res
             result = result.and(close_revoked_keys(shared, &site).await);
         }
     }
+    for limits in shared.connection_table.list_connection_limits() {
+        if sites.contains(&limits.site) {
+            result = result.and(close_if_limits_changed(shared, &limits).await);
+        }
+    }
     result
+}
+
+/// The client reconnects at once, and the owners check its subscriptions again.
+async fn close_if_limits_changed(
+    shared: &LiveState,
+    limits: &ConnectionLimits,
+) -> Result<(), ApiError> {
+    let Some(site) = shared.deps.find_site(&limits.site).await? else { return Ok(()) };
+    let has_changed = if site.privacy.limit_agents_to_own_queues {
+        let account = shared.deps.find_account(&limits.site, limits.agent).await?;
+        account.is_some_and(|account| account.readable_queues(&site) != limits.queues)
+    } else {
+        limits.queues.is_limited()
+    };
+
+    if has_changed {
+        limits.outbox.request_close(CloseCode::AccessChanged);
+    }
+    Ok(())
 }
 
 async fn close_signed_out_accounts(shared: &LiveState, site: &SiteId) -> Result<(), ApiError> {

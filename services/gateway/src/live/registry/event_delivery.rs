@@ -160,11 +160,18 @@ fn needs_access_check(reader: &Principal, event: &LiveEvent<'_>) -> bool {
     }
 
     // Any agent may read a conversation that is not live, but only its participants may read on
-    // once it waits in a queue. The state comes with the first event of the commit that queues it.
-    let is_waiting = |push: v1::EventPush| {
-        push.state.is_some_and(|state| state.phase() == v1::ConversationPhase::Waiting)
+    // once it waits in a queue. A limited agent may also lose it when it moves to another queue. The
+    // state comes with the first event of the commit.
+    let is_hidden_queue = |queue: &str| {
+        reader.queues.as_list().is_some_and(|own| own.iter().all(|one| one.as_str() != queue))
     };
-    reader.role.reads_like_agent() && v1::EventPush::decode(event.staff_state).is_ok_and(is_waiting)
+    let may_be_lost = |push: v1::EventPush| {
+        push.state.is_some_and(|state| {
+            state.phase() == v1::ConversationPhase::Waiting || is_hidden_queue(&state.queue)
+        })
+    };
+    reader.role.reads_like_agent()
+        && v1::EventPush::decode(event.staff_state).is_ok_and(may_be_lost)
 }
 
 /// The first event that this reader may not see, if the event ends their access. An agent who

@@ -79,9 +79,6 @@ impl ReaderConnection {
 
     /// The events that this reader may see.
     pub(crate) fn audience(&self) -> Audience {
-        match self.principal.role {
-            UserRole::Visitor => Audience::Public,
-            _ => Audience::Internal,
-        }
+        self.principal.audience()
     }
 }

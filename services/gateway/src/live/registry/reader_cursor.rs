@@ -43,7 +43,7 @@ impl ReaderCursor {
         if self.event_at.is_none_or(|at| at == timestamp_to_proto(summary.last_event_at)) {
             return Ok(false);
         }
-        let query = EventPageQuery::single_event(summary.id, Some(principal), self.seq);
+        let query = EventPageQuery::single_event(summary.id, principal, self.seq);
         let page = deps.sessions.read_event_page(query).await?;
         let stored = page.events.first().map(history_event_to_push).transpose()?;
         let stored = stored.and_then(|push| push.event);

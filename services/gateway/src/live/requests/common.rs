@@ -121,7 +121,7 @@ pub(super) fn unsubscribe_from_conversation(
 pub(super) fn read_history(client: &Arc<ConnectedClient>, r: &v1::GetHistory) -> RequestResult {
     let query = EventPageQuery {
         conversation: r.conversation_id.parse()?,
-        principal: Some(client.principal().clone()),
+        authority: client.principal().into(),
         exclusive_start: Seq::new(r.after_seq),
         limit: resolve_page_limit(r.limit, DEFAULT_HISTORY_EVENTS, MAX_HISTORY_EVENTS)?,
         backwards: r.backwards,

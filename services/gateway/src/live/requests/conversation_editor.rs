@@ -1,6 +1,6 @@
 //! The changes of a conversation that exist both as a live frame and as an RPC. Each has its
 //! commands, its access rule and its audit entry here. The owner of the conversation checks the
-//! rest, but it knows neither accounts nor the limit to an agent's own queues.
+//! rest, but it does not know the accounts of colleagues.
 
 use super::agent_lookup::load_agent_participant;
 use crate::admission::peer_address::PeerAddress;
@@ -8,13 +8,13 @@ use crate::identity::audit::{ConversationAccess, is_own_conversation, record_con
 use crate::identity::queue_limit::load_readable_summary;
 use crate::live::client::ConnectedClient;
 use crate::live::state::LiveState;
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{
     Command, CommandError, ConversationSummary, MAX_MENTIONS, Outcome, SnoozeRequest,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_desk_core::audit::AuditAction;
-use frontdesk_desk_core::site::queue_limit::ReadableQueues;
 use frontdesk_rpc::ApiError;
 use serde_json::{Value, json};
 
@@ -171,13 +171,8 @@ impl<'a> ConversationEditor<'a> {
 
         // An agent may pick a waiting visitor, whose conversation the agent cannot read yet.
         let summary = self.load_summary_of_site(id).await?;
-        if !caller.role.may_supervise() {
-            let site = deps.load_site(&caller.site).await?;
-            let own = deps.find_account(&caller.site, own_id).await?;
-            let queues = own.map(|account| ReadableQueues::of_account(&site, &account));
-            if !queues.is_some_and(|queues| queues.allow_assigning(caller, &summary)) {
-                return Err(CommandError::NotFound.into());
-            }
+        if !caller.is_within_limits(&summary) {
+            return Err(CommandError::NotFound.into());
         }
 
         let account = deps.find_account(&caller.site, agent.unwrap_or(own_id)).await?;
@@ -204,7 +199,12 @@ impl<'a> ConversationEditor<'a> {
         self,
         id: ConversationId,
     ) -> Result<ConversationSummary, ApiError> {
-        let summary = self.gateway.deps.sessions.read_conversation_summary(id, None).await?;
+        let summary = self
+            .gateway
+            .deps
+            .sessions
+            .read_conversation_summary(id, SystemRight::Routing.into())
+            .await?;
         if summary.site == self.caller.site {
             Ok(summary)
         } else {

@@ -17,7 +17,6 @@ pub(crate) mod guests;
 mod load_shedding;
 pub(crate) mod message_files;
 mod pending_message;
-mod queue_guard;
 mod request_names;
 mod request_scopes;
 mod request_tracing;
@@ -31,7 +30,6 @@ mod visitor;
 
 pub(crate) use common::submit_message;
 pub(crate) use pending_message::PendingMessage;
-pub(crate) use queue_guard::{find_unchecked_conversation, handle_request};
 pub(crate) use request_names::{request_conversation_id, request_name, start_request_timer};
 pub(crate) use request_scopes::{check_request_role, check_request_scope};
 pub(crate) use request_tracing::trace_request;
@@ -42,9 +40,16 @@ use execution::finished_with_frame;
 pub(crate) use execution::{RequestExecution, StartedRequest};
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::Seq;
-use frontdesk_proto::v1::client_frame::Request;
+use frontdesk_proto::v1::{self, client_frame::Request, server_frame::Frame};
 use std::sync::Arc;
 use submission::{submit_and_answer_done, submit_change};
+
+pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) -> RequestExecution {
+    if load_shedding::shed_request(client, &request) {
+        return finished_with_frame(Some(Frame::Done(v1::Done {})));
+    }
+    execute_request(client, request)
+}
 
 fn execute_request(client: &Arc<ConnectedClient>, request: Request) -> RequestExecution {
     let execution = match request {

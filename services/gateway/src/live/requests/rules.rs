@@ -88,7 +88,7 @@ async fn load_question(
     conversation: ConversationId,
     ask_seq: Seq,
 ) -> Result<Box<v1::Ask>, ApiError> {
-    let query = EventPageQuery::single_event(conversation, Some(client.principal()), ask_seq);
+    let query = EventPageQuery::single_event(conversation, client.principal(), ask_seq);
     let page = read_page_within_budget(&client.shared, &client.requester, query).await?;
     let entry = page.events.first().filter(|entry| entry.seq == ask_seq);
     let push = entry.map(history_event_to_push).transpose()?;

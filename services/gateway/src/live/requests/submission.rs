@@ -74,7 +74,7 @@ pub(super) fn submit_change(
         Box::pin(async move { calls.await.map(|_| Some(Frame::Done(v1::Done {}))) })
     };
 
-    // This saves reading the summary: `queue_guard` has checked the access, and no entry is due.
+    // This saves reading the summary: the owner checks the access, and no entry is due.
     if !client.principal().role.may_supervise() {
         return Ok(RequestExecution::Concurrent(submit(client, change.commands)));
     }

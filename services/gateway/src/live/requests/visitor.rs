@@ -100,8 +100,7 @@ pub(super) fn provide_contact_details(
     let client = client.clone();
     let id = conversation_id.parse()?;
     Ok(RequestExecution::ordered(async move {
-        let visitor = Some(client.principal().clone());
-        let summary = client.shared.deps.sessions.read_conversation_summary(id, visitor).await?;
+        let summary = client.load_conversation_summary(id).await?;
         let old_address = summary.email_address.as_deref().filter(|_| !contact.email.is_empty());
         if old_address.is_some_and(|old| !old.eq_ignore_ascii_case(&contact.email)) {
             let details = serde_json::json!({ "is_replaced": true });

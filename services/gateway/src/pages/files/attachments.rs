@@ -140,7 +140,7 @@ async fn may_read_file(
 
     let mut page_end = Some(Seq::ZERO);
     while let Some(end) = page_end {
-        let query = EventPageQuery::forwards(file.conversation, Some(reader), end, EVENTS_PER_PAGE);
+        let query = EventPageQuery::forwards(file.conversation, reader, end, EVENTS_PER_PAGE);
         let page = shared
             .deps
             .sessions

@@ -12,6 +12,7 @@ use super::reactions::hours::{leave_closed_queue, tell_if_closed};
 use super::reactions::reaction::RuleReaction;
 use super::reactions::routes::route_first_question;
 use super::state::Conversation;
+use crate::access::ReadableQueues;
 use crate::conversation::values::{CommandError, QueuedReason, is_messenger};
 use crate::ids::ConversationId;
 use crate::principal::{Audience, Origin, Participant, ParticipantKind, Principal, UserRole};
@@ -265,6 +266,7 @@ impl Conversation {
             id: author.id,
             name: author.name,
             is_bot: author.kind == ParticipantKind::Bot,
+            queues: ReadableQueues::All,
         });
         let resolved = self.apply_single_command(&origin, &Command::RESOLVE, rules, now);
         resolved.map(|applied| applied.events).unwrap_or_default()

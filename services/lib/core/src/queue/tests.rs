@@ -1,6 +1,7 @@
 //! Tests order and position: single cases, and properties that hold for any summaries.
 
 use super::*;
+use crate::access::ReadableQueues;
 use crate::conversation::{
     Command, Conversation, ConversationPhase, ConversationSummary, Offer, StartRequest,
 };
@@ -41,7 +42,14 @@ pub(super) fn build_summary(
 ) -> ConversationSummary {
     let site = "shop".parse().unwrap();
     let role = UserRole::Visitor;
-    let visitor = Principal { site, role, id: Uuid::from_u128(1), name: "".into(), is_bot: false };
+    let visitor = Principal {
+        site,
+        role,
+        id: Uuid::from_u128(1),
+        name: "".into(),
+        is_bot: false,
+        queues: ReadableQueues::All,
+    };
     let start = Command::Start(Box::new(StartRequest::for_queue(queue(queue_name))));
     let id = conversation(id);
     let origin = Origin::Client(visitor);

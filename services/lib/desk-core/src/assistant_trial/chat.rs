@@ -3,6 +3,7 @@
 use super::{TrialOutcome, TrialReply, TrialScript};
 use crate::assistant::Transcript;
 use crate::site::SiteConfig;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{
     ActionEnd, ActionOutcome, AskedQuestion, AssistantReply, AssistantReplyFacts, Command,
     CommandError, Conversation, ConversationSummary, EndedAction, Event, EventBody, SignedCustomer,
@@ -47,6 +48,7 @@ impl TrialChat {
             id: id.as_uuid(),
             name: "".into(),
             is_bot: false,
+            queues: ReadableQueues::All,
         });
         let customer = SignedCustomer { id: "trial".into(), ..SignedCustomer::default() };
         let start = Command::Start(Box::new(StartRequest {

@@ -4,9 +4,10 @@ use super::{
     AgentHash, FIRST_RATING_BIT, HAS_DUE_TIME, HAS_PRIORITY, IS_COVERED, ListFact, ListTerm,
     ListedPhase, flags_of_terms,
 };
-use crate::site::queue_limit::ReadableQueues;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, CompanyId, QueueId, VisitorId};
+use frontdesk_core::principal::Principal;
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -46,6 +47,17 @@ pub struct InboxReader {
 }
 
 impl InboxReader {
+    /// `None` if the caller sees all conversations of the site.
+    pub fn of_caller(caller: &Principal) -> Option<Self> {
+        let agent = AgentId::from_uuid(caller.id);
+        (!caller.role.may_supervise()).then(|| Self { agent, queues: caller.queues.clone() })
+    }
+
+    /// A restricted agent loses a conversation with its assignment, so each of their rows needs this.
+    pub fn required_term(&self) -> Option<ListTerm> {
+        (self.queues == ReadableQueues::NONE).then(|| ListTerm::of_current_agent(self.agent))
+    }
+
     pub fn takes_part(&self, summary: &ConversationSummary) -> bool {
         self.queues.count_as_own(self.agent, summary)
     }
@@ -70,9 +82,10 @@ impl InboxReader {
     }
 }
 
-#[derive(Debug, Clone, Default)]
+/// It has no default, so that no other crate can make one without deciding who reads it.
+#[derive(Debug, Clone)]
 pub struct InboxFilter {
-    /// `None` if the caller sees all conversations. Set it with `limit_to_reader`.
+    /// From `InboxReader::of_caller`. Its `required_term` must be among `terms`.
     pub reader: Option<InboxReader>,
     pub excluded_phases: Vec<ListedPhase>,
     /// All are required.
@@ -92,11 +105,21 @@ pub struct InboxFilter {
 }
 
 impl InboxFilter {
-    pub fn limit_to_reader(&mut self, reader: InboxReader) {
-        if reader.queues == ReadableQueues::NONE {
-            self.terms.push(ListTerm::of_current_agent(reader.agent));
+    /// Matches every row, so the index must add the conditions of its reader.
+    pub(super) fn without_conditions() -> Self {
+        Self {
+            reader: None,
+            excluded_phases: Vec::new(),
+            terms: Vec::new(),
+            ratings: Vec::new(),
+            has_no_priority: false,
+            has_due_time: false,
+            folds_groups: false,
+            company: None,
+            visitors: None,
+            started_from: Timestamp::ZERO,
+            started_before: None,
         }
-        self.reader = Some(reader);
     }
 
     pub fn includes_resolved(&self) -> bool {

@@ -7,8 +7,8 @@
 use super::row_conditions::{IndexedRow, ListSorting, RankedRow, RowConditions};
 use super::shared_part::{SharedPart, keep_highest};
 use super::{AgentHash, AlertReader, InboxFilter, ListFact, ListTerm, ListedPhase};
-use crate::site::queue_limit::ReadableQueues;
 use crate::work_alerts::AlertKind;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -258,7 +258,7 @@ impl ListIndex {
     }
 
     pub fn open_alerts(&mut self, reader: &AlertReader<'_>) -> OpenList {
-        let any = RowConditions::of_filter(&InboxFilter::default(), ListSorting::Alert);
+        let any = RowConditions::of_filter(&InboxFilter::without_conditions(), ListSorting::Alert);
         let own = any.with_term(ListFact::Assignee.with_value(reader.agent));
 
         let is_escalated = reader.is_supervisor.then_some(false);

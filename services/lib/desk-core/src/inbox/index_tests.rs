@@ -29,7 +29,7 @@ fn change_row(index: &mut ListIndex, n: u128, sort_value: Option<i64>) {
 }
 
 fn open_all(index: &mut ListIndex, agent: u128) -> OpenList {
-    index.open_list(agent_id(agent), &InboxFilter::default(), ListSorting::Activity)
+    index.open_list(agent_id(agent), &InboxFilter::without_conditions(), ListSorting::Activity)
 }
 
 proptest! {
@@ -70,7 +70,7 @@ fn whole_team_costs_one_scan() {
 
     for n in 1..=50 {
         let terms = vec![ListFact::Assignee.with_value(agent_id(n))];
-        let filter = InboxFilter { terms, ..Default::default() };
+        let filter = InboxFilter { terms, ..InboxFilter::without_conditions() };
         let mine = index.open_list(agent_id(n), &filter, ListSorting::Activity);
         let mut all = open_all(&mut index, n);
         assert_eq!((index.first_rows(&mine, 9).len(), index.count_rows(&mut all)), (1, 50));

@@ -3,7 +3,6 @@
 use super::entry::{IndexEntry, IndexPosition, SearchedState};
 use super::term::{Mark, Term, TermKind};
 use super::tokenizer::searched_words;
-use crate::site::queue_limit::ReadableQueues;
 use frontdesk_core::email_address::is_address_text;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId, VisitorId};
 use frontdesk_core::principal::Principal;
@@ -94,13 +93,13 @@ impl IndexQuery {
 
     /// Keeps what this member of the staff may read, by the state at the time of indexing.
     #[must_use]
-    pub fn readable_by(mut self, reader: &Principal, queues: &ReadableQueues) -> Self {
+    pub fn readable_by(mut self, reader: &Principal) -> Self {
         if !reader.role.may_supervise() {
             let site = &self.site;
             let terms = &mut self.reader_terms;
             let in_queue =
                 |q: &QueueId| Term::of_value(site, TermKind::ReadableInQueue, q.as_str());
-            match queues.as_list() {
+            match reader.queues.as_list() {
                 Some(queues) => terms.extend(queues.iter().map(in_queue)),
                 None => terms.push(Term::of_mark(site, Mark::ReadableByAllAgents)),
             }

@@ -59,7 +59,7 @@ pub trait Routing: Send + Sync + 'static {
     ) -> Result<(), ApiError>;
 
     /// Assigns a conversation in any phase. The caller has checked the assignee's account and
-    /// `ReadableQueues`. `InvalidState` if the precondition fails, or if the conversation is
+    /// `Principal::is_within_limits`. `InvalidState` if the precondition fails, or if the conversation is
     /// live and the assignee is not online or is full. Repeating it is harmless.
     async fn assign_conversation(
         &self,

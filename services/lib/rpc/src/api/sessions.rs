@@ -5,6 +5,7 @@ use super::command_reply::CommandReplyFuture;
 use crate::ApiError;
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_core::access::ReadAuthority;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::commit_log::{LogPage, LogPosition};
@@ -66,8 +67,7 @@ impl HintReaders {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EventPageQuery {
     pub conversation: ConversationId,
-    /// `None` stands for the system, which sees everything.
-    pub principal: Option<Principal>,
+    pub authority: ReadAuthority,
     /// Exclusive bound: the lower one, or with `backwards` the upper one (0 = from the end).
     pub exclusive_start: Seq,
     /// Maximum number of events. A page also ends at about 256 KiB.
@@ -80,21 +80,21 @@ impl EventPageQuery {
     /// Selects the events that follow `after`.
     pub fn forwards(
         conversation: ConversationId,
-        principal: Option<&Principal>,
+        authority: impl Into<ReadAuthority>,
         after: Seq,
         limit: u32,
     ) -> Self {
-        let principal = principal.cloned();
-        Self { conversation, principal, exclusive_start: after, limit, backwards: false }
+        let authority = authority.into();
+        Self { conversation, authority, exclusive_start: after, limit, backwards: false }
     }
 
     /// Selects the event `seq`. If the reader may not see it, the page has a later event or none.
     pub fn single_event(
         conversation: ConversationId,
-        principal: Option<&Principal>,
+        authority: impl Into<ReadAuthority>,
         seq: Seq,
     ) -> Self {
-        Self::forwards(conversation, principal, Seq::new(seq.get().saturating_sub(1)), 1)
+        Self::forwards(conversation, authority, Seq::new(seq.get().saturating_sub(1)), 1)
     }
 }
 
@@ -268,11 +268,11 @@ pub trait Sessions: ConversationOwner + Send + Sync + 'static {
         command: &Command,
     ) -> Result<ConversationSummary, ApiError>;
 
-    /// Returns a conversation as `principal` may see it; `None` stands for the system.
+    /// Returns a conversation, or `NotFound` if the reader may not know of it.
     async fn read_conversation_summary(
         &self,
         conversation: ConversationId,
-        principal: Option<Principal>,
+        authority: ReadAuthority,
     ) -> Result<ConversationSummary, ApiError>;
 
     /// Lists conversations of a site. The list ends at `limit` or at `MAX_LIST_BYTES`. Only an

@@ -14,6 +14,7 @@ use crate::commands::{RemoteSessions, accept_link};
 use crate::deadline::{WithDeadlines, with_deadline};
 use crate::wire::{wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper};
 use bytes::Bytes;
+use frontdesk_core::access::{ReadAuthority, SystemRight};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::commit_log::{LogPage, LogPosition};
@@ -23,7 +24,7 @@ use frontdesk_core::conversation::{
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId, VisitorId};
 use frontdesk_core::presence::NodeRole;
-use frontdesk_core::principal::{Audience, Principal};
+use frontdesk_core::principal::Audience;
 use frontdesk_proto::internal::sessions_service_server::SessionsService;
 use frontdesk_proto::{ApiError, internal};
 use futures::FutureExt as _;
@@ -65,7 +66,7 @@ grpc_service! {
             CallRoute::to_conversation_owner(conversation);
 
         fn read_conversation_summary(
-            conversation: ConversationId, principal: Option<Principal>
+            conversation: ConversationId, authority: ReadAuthority
         ) -> ConversationSummary
             => ReadConversationSummaryRequest -> ConversationSummary,
             CallRoute::to_conversation_owner(conversation);
@@ -171,12 +172,22 @@ grpc_service! {
 wire_struct!(
     EventPageQuery = internal::ReadEventPageRequest {
         conversation,
-        principal,
+        authority,
         exclusive_start,
         limit,
         backwards
     }
 );
+wire_oneof!(ReadAuthority in read_authority { Caller(value), System(value) });
+wire_enum!(SystemRight {
+    Routing,
+    Delivery,
+    Creation,
+    CustomerRecords,
+    Privacy,
+    LinkCheck,
+    Maintenance
+});
 wire_struct!(EventPage { events, has_more, pushed_state });
 wire_struct!(EventPageEntry { seq, previous_seq, encoded_event });
 wire_struct!(GatewayAttachRequest { conversation, principal, gateway, cursor });

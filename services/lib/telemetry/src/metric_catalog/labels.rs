@@ -18,7 +18,7 @@ declare_labels! {
     LIMIT: "limit" = &frontdesk_core::limits::LIMIT_NAMES;
     CLOSE_REASON: "reason" = &[
         "draining", "too_slow", "silent", "too_many_connections", "overloaded", "token_rejected",
-        "token_expired", "protocol", "too_large", "no_hello", "signed_out",
+        "token_expired", "protocol", "too_large", "no_hello", "signed_out", "access_changed",
     ];
     INCOMING_EMAIL_OUTCOME: "outcome" =
         &["started", "continued", "duplicate", "bounce", "robot", "spam", "rejected", "postponed"];

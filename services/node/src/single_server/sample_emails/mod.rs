@@ -3,6 +3,7 @@
 
 use super::SingleServer;
 use super::error::SingleServerError;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{Command, CommandEnvelope};
 use frontdesk_core::principal::{Origin, Principal};
 use frontdesk_desk::DevSite;
@@ -36,7 +37,14 @@ pub(super) async fn receive_sample_emails(
             continue;
         };
 
-        let agent = Principal { site, role, id: id.as_uuid(), name: profile.name, is_bot: false };
+        let agent = Principal {
+            site,
+            role,
+            id: id.as_uuid(),
+            name: profile.name,
+            is_bot: false,
+            queues: ReadableQueues::All,
+        };
         let assign = (Origin::System, Command::AssignInTurn { assignee: agent.to_participant() });
         let add_tag = Command::ChangeTags { add: vec![tag.into()], remove: Vec::new() };
         for (origin, command) in [assign, (Origin::Client(agent), add_tag)] {

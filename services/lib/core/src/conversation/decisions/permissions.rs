@@ -17,11 +17,30 @@ const ONLY_STAFF: &str = "only the staff may do this";
 const NOT_FOR_CLIENTS: CommandError = CommandError::Forbidden("clients may not send this command");
 
 impl Conversation {
-    /// Whether the caller may know of this conversation. Every agent of the site may read it while
-    /// it is not live, so that a returning visitor need not repeat anything.
+    /// Whether the caller may know of this conversation. Every agent who may see its queue may read
+    /// it while it is not live, so that a returning visitor need not repeat anything.
     pub fn may_read_conversation(&self, principal: &Principal) -> bool {
         let is_agent_of_site = principal.role.reads_like_agent() && principal.site == *self.site();
-        self.takes_part(principal) || (is_agent_of_site && !self.phase().is_live())
+        let is_open = self.takes_part(principal) || (is_agent_of_site && !self.phase().is_live());
+        is_open && !self.is_beyond_queue_limit(principal)
+    }
+
+    /// A live conversation needs no limit, because only those who take part can read it.
+    fn is_beyond_queue_limit(&self, principal: &Principal) -> bool {
+        let last_agent = self.lifecycle.assignment().last_agent();
+        principal.is_limited()
+            && !principal.queues.include(self.queue())
+            && !self.phase().is_live()
+            && !self.is_current_agent(principal)
+            && last_agent.is_none_or(|agent| agent.id != principal.id)
+    }
+
+    /// Agrees with `ConversationSummary::current_agents`.
+    fn is_current_agent(&self, principal: &Principal) -> bool {
+        let is = |p: &Participant| p.id == principal.id;
+        self.assignee().is_some_and(is)
+            || self.phase().assigned_or_offered_agent().is_some_and(is)
+            || self.colleagues.involved_staff().is_guest_or_asked(principal.id)
     }
 
     /// A supervisor takes part in all conversations of the site. An agent takes part in those that
@@ -36,11 +55,7 @@ impl Conversation {
         match principal.role {
             UserRole::Supervisor | UserRole::Administrator => true,
             UserRole::Visitor => principal.id == self.visitor().id,
-            UserRole::RestrictedAgent => {
-                self.assignee().is_some_and(is)
-                    || self.phase().assigned_or_offered_agent().is_some_and(is)
-                    || self.colleagues.involved_staff().is_guest_or_asked(principal.id)
-            }
+            UserRole::RestrictedAgent => self.is_current_agent(principal),
             UserRole::Collaborator | UserRole::Agent => {
                 self.lifecycle.assignment().last_agent().is_some_and(is)
                     || self.phase().assigned_or_offered_agent().is_some_and(is)
@@ -54,7 +69,8 @@ impl Conversation {
         principal: &Principal,
         command: &Command,
     ) -> Result<(), CommandError> {
-        if !self.is_shared_with(principal) && !self.takes_part(principal) {
+        let is_open = self.is_shared_with(principal) || self.takes_part(principal);
+        if !is_open || self.is_beyond_queue_limit(principal) {
             return Err(CommandError::NotFound);
         }
         if principal.role == UserRole::Collaborator {
@@ -166,7 +182,7 @@ impl Conversation {
         }
     }
 
-    /// The team shares all that is not live. The caller has applied `ReadableQueues`.
+    /// The team shares all that is not live. `authorize_command` has applied the queue limit.
     fn is_shared_with(&self, principal: &Principal) -> bool {
         !self.phase().is_live()
             && principal.site == *self.site()

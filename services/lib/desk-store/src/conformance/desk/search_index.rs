@@ -2,6 +2,7 @@
 
 use super::TestDatabase;
 use crate::desk::DeskDatabase;
+use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::Timestamp;
@@ -76,13 +77,20 @@ async fn index_pages_contain_exactly_the_matches(desk: &mut TestDatabase<DeskDat
     queries.push(IndexQuery::from_filter(&site, &period));
     let id = Uuid::from_u128(5);
     let name = "Ann".into();
-    let agent = Principal { site: site.clone(), role: UserRole::Agent, id, name, is_bot: false };
+    let agent = Principal {
+        site: site.clone(),
+        role: UserRole::Agent,
+        id,
+        name,
+        is_bot: false,
+        queues: ReadableQueues::All,
+    };
     let addresses = ["p0@example.com", "P2@example.com"];
-    queries.push(text_query(&site, "b2").readable_by(&agent, &Default::default()));
+    queries.push(text_query(&site, "b2").readable_by(&agent));
     queries.push(
         text_query(&site, "")
             .of_person(&[VisitorId::from_uuid(id)], &addresses)
-            .readable_by(&agent, &Default::default()),
+            .readable_by(&agent),
     );
     let mut counts = Vec::new();
     for query in &queries {

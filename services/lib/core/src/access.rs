@@ -1,0 +1,147 @@
+//! Says on whose behalf a conversation is read, and which limits that reader has.
+//!
+//! The schema declares who may call a method, but not which conversations the call may touch. If
+//! each feature checked that itself, a feature that forgot it would be open to everybody. So the
+//! limits travel with the caller: the gateway puts them into `Principal::queues` when it checks the
+//! token, and two places apply them. The conversation's owner does so for every read and every
+//! command (`conversation/decisions/permissions.rs`), and `InboxReader` does so for every list.
+//!
+//! For example, Alex serves only the queue `sales` on a site that limits agents to their own queues.
+//! A new method that reads a resolved conversation of `general` with his `Principal` gets `NotFound`
+//! from the owner, although its author has never heard of that setting.
+//!
+//! Work that has no caller, such as routing, must name a `SystemRight` instead. The owner then
+//! checks nothing, so such code must never pass what it has read to a client without a check of its
+//! own. A search for the right's name finds all of these places.
+
+use crate::conversation::ConversationSummary;
+use crate::ids::{AgentId, QueueId};
+use crate::principal::{Audience, Principal, UserRole};
+use serde::{Deserialize, Serialize};
+
+/// The queues in which a reader may look up conversations of others. It has no default, because a
+/// forgotten limit must not mean all queues.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ReadableQueues {
+    All,
+    /// Empty for a restricted agent.
+    Only(Vec<QueueId>),
+}
+
+impl ReadableQueues {
+    pub const NONE: Self = Self::Only(Vec::new());
+
+    /// On a site that does not limit agents to their own queues.
+    pub fn widest_for(role: UserRole) -> Self {
+        if role == UserRole::RestrictedAgent { Self::NONE } else { Self::All }
+    }
+
+    /// For a caller whose account and site have not been read yet.
+    pub fn narrowest_for(role: UserRole) -> Self {
+        if role.reads_like_agent() { Self::NONE } else { Self::widest_for(role) }
+    }
+
+    /// The queues whose unassigned conversations call for this person's attention.
+    pub fn for_alerts(role: UserRole, served: &[QueueId]) -> Self {
+        if role.may_pick() { Self::from_served_queues(served) } else { Self::NONE }
+    }
+
+    /// An agent without a list serves all queues.
+    pub fn from_served_queues(served: &[QueueId]) -> Self {
+        if served.is_empty() { Self::All } else { Self::Only(served.to_vec()) }
+    }
+
+    /// `None` stands for all queues.
+    pub fn as_list(&self) -> Option<&[QueueId]> {
+        match self {
+            Self::All => None,
+            Self::Only(queues) => Some(queues),
+        }
+    }
+
+    pub fn is_limited(&self) -> bool {
+        *self != Self::All
+    }
+
+    pub fn include(&self, queue: &QueueId) -> bool {
+        self.as_list().is_none_or(|queues| queues.contains(queue))
+    }
+
+    /// Whether the agent may read the conversation outside these queues too.
+    pub fn count_as_own(&self, agent: AgentId, summary: &ConversationSummary) -> bool {
+        if *self == Self::NONE {
+            summary.current_agents().any(|own| own == agent)
+        } else {
+            summary.involved_agents().any(|own| own == agent)
+        }
+    }
+}
+
+impl Principal {
+    /// Whether some queues are hidden from the caller, and with them some customers.
+    pub fn is_limited(&self) -> bool {
+        self.queues.is_limited() && !self.role.may_supervise()
+    }
+
+    /// Whether the conversation is in the caller's queues, or is their own. That lets an agent pick
+    /// it and see its customer. It gives no right to read, because a colleague's live chat is private.
+    pub fn is_within_limits(&self, summary: &ConversationSummary) -> bool {
+        !self.is_limited()
+            || self.queues.include(&summary.queue)
+            || self.queues.count_as_own(AgentId::from_uuid(self.id), summary)
+    }
+}
+
+/// The reason why Frontdesk reads a conversation without a caller. Each opens all conversations.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SystemRight {
+    /// Finds an agent for the conversation, or lets one pick it.
+    Routing,
+    /// Sends events on to a customer, a webhook or the colleague whom they name.
+    Delivery,
+    /// Finds out whether an earlier attempt has already created the conversation.
+    Creation,
+    /// Keeps a customer's record, addresses and blocks in step with their conversations.
+    CustomerRecords,
+    /// Exports or erases personal data.
+    Privacy,
+    /// Checks whether the link in an email still opens its conversation.
+    LinkCheck,
+    /// Repairs or inspects Frontdesk's own state.
+    Maintenance,
+}
+
+/// On whose behalf the owner is asked for a conversation.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ReadAuthority {
+    /// The owner answers `NotFound` unless the caller may read the conversation.
+    Caller(Principal),
+    System(SystemRight),
+}
+
+impl ReadAuthority {
+    pub fn caller(&self) -> Option<&Principal> {
+        match self {
+            Self::Caller(principal) => Some(principal),
+            Self::System(_) => None,
+        }
+    }
+
+    /// The events that the reader may see.
+    pub fn audience(&self) -> Audience {
+        self.caller().map_or(Audience::Internal, Principal::audience)
+    }
+}
+
+impl From<&Principal> for ReadAuthority {
+    fn from(caller: &Principal) -> Self {
+        Self::Caller(caller.clone())
+    }
+}
+
+impl From<SystemRight> for ReadAuthority {
+    fn from(right: SystemRight) -> Self {
+        Self::System(right)
+    }
+}
