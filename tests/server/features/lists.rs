@@ -1,6 +1,7 @@
 //! Tests that lists follow the conversations, for agents and for a program that keeps a copy.
 
 use frontdesk_client::Transport;
+use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::v1::{AgentStatus, ListPush, WatchInbox, server_frame::Frame};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::{ServerOptions, TestServer};
@@ -80,7 +81,7 @@ async fn pushed_list_loses_rows_that_the_agent_may_no_longer_see() {
     assert_eq!(agent.wait_for_push("the chat is private", &has_removal).await.removed_ids, [id]);
 
     colleague.set_status(AgentStatus::Away).await;
-    let (_second_visitor, id) = server.start_chat(Transport::Grpc, "Hi").await;
+    let _second_chat = server.start_chat(Transport::Grpc, "Hi").await;
     let has_second_chat = select_list(|push| {
         push.rows.iter().filter_map(|row| row.conversation.as_ref()).any(|row| row.preview == "Hi")
     });
@@ -91,8 +92,12 @@ async fn pushed_list_loses_rows_that_the_agent_may_no_longer_see() {
         "agents": [{ "email": account.email, "name": "Alice", "queues": ["sales"] }],
     });
     server.apply_document(&limited.to_string());
-    let push = agent.wait_for_push("the queue is forbidden", &has_removal).await;
-    assert_eq!((push.removed_ids, push.total_size), (vec![id], 0));
+    assert_eq!(agent.wait_for_close().await, u32::from(CloseCode::AccessChanged.as_u16()));
+
+    let mut agent = server.connect_staff(Transport::WebSocketJson, &account).await;
+    agent.request_or_panic(watch_everything()).await;
+    let push = agent.wait_for_push("the new list", select_list(|push| push.is_snapshot)).await;
+    assert_eq!((push.rows.len(), push.total_size), (0, 0));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -35,8 +35,8 @@ async fn agents_reads_are_logged_and_can_be_limited_to_own_queues() {
         (is_indexed && finds("ListCustomers", json!({})).await).then_some(())
     })
     .await;
-    let mut connection = server.connect_with_token(Transport::Grpc, &agent.token).await;
-    let mut read_on_each_way = async || {
+    let read_on_each_way = async || {
+        let mut connection = server.connect_with_token(Transport::Grpc, &agent.token).await;
         let cursor = Cursor { conversation_id: id.clone(), ..Cursor::default() };
         let token = agent.token.clone();
         let resume_cursors = vec![cursor.clone()];
@@ -75,4 +75,16 @@ async fn agents_reads_are_logged_and_can_be_limited_to_own_queues() {
         ));
         assert_eq!(read_on_each_way().await, [may_read; 8], "{is_limited} {queue}");
     }
+
+    // The owner drops hidden hits, so only the page token would show that the index has found them.
+    let _second_chat = server.start_chat(Transport::Grpc, "Zora again").await;
+    let supervisor = server.supervisor().await;
+    let search = json!({ "text": "Zora", "pageSize": 1 });
+    wait_until("the index has both chats", || async {
+        let found = supervisor.call_json("SearchConversations", search.clone()).await;
+        found["nextPageToken"].is_string().then_some(())
+    })
+    .await;
+    let found = agent.call_json("SearchConversations", search).await;
+    assert!(found["nextPageToken"].is_null(), "{found}");
 }

@@ -26,6 +26,7 @@ use frontdesk_core::conversation::{
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::{Audience, Origin, Participant};
+use frontdesk_desk_core::audit::recipient_domains;
 use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
@@ -109,7 +110,7 @@ async fn forward_conversation(
     call: ApiCall,
     request: v1::ForwardConversationRequest,
 ) -> StateAnswer {
-    let source = load_and_audit(&call, &request.conversation_id).await?;
+    let source = load_and_audit_recipient(&call, &request.conversation_id, &request.to).await?;
     let to = parse_recipient(&call, "to", &request.to).await?;
     check_subject_field(&request.subject)?;
     if request.subject.trim().is_empty() {
@@ -131,7 +132,7 @@ async fn forward_conversation(
 }
 
 async fn change_customer(call: ApiCall, request: v1::ChangeCustomerRequest) -> StateAnswer {
-    let source = load_and_audit(&call, &request.conversation_id).await?;
+    let source = load_and_audit_recipient(&call, &request.conversation_id, &request.email).await?;
     let address = parse_recipient(&call, "email", &request.email).await?;
     let originals = read_originals(&call, &source, &request.seqs).await?;
     let author = call.caller.to_participant();
@@ -171,8 +172,25 @@ async fn parse_recipient(
     Ok(address)
 }
 
-/// Fails unless the caller may change the conversation.
 async fn load_and_audit(call: &ApiCall, id: &str) -> Result<ConversationSummary, DeskError> {
+    let summary = load_changeable(call, id).await?;
+    call.audit(summary.id, json!({})).await?;
+    Ok(summary)
+}
+
+/// For a call that sends messages of the conversation to the address `to`.
+async fn load_and_audit_recipient(
+    call: &ApiCall,
+    id: &str,
+    to: &str,
+) -> Result<ConversationSummary, DeskError> {
+    let summary = load_changeable(call, id).await?;
+    call.audit(summary.id, json!({ "to_domains": recipient_domains(&[to]) })).await?;
+    Ok(summary)
+}
+
+/// Fails unless the caller may change the conversation.
+async fn load_changeable(call: &ApiCall, id: &str) -> Result<ConversationSummary, DeskError> {
     let summary = call.read_summary(id.parse()?).await?;
     let caller = &call.caller;
     let is_in_charge = caller.role.may_supervise() || summary.assignee_id() == caller.agent_id();
@@ -183,8 +201,6 @@ async fn load_and_audit(call: &ApiCall, id: &str) -> Result<ConversationSummary,
         let reason = "an erased conversation or a side conversation takes no link";
         return Err(ApiError::InvalidState(reason.into()).into());
     }
-
-    call.audit(summary.id, json!({})).await?;
     Ok(summary)
 }
 

@@ -252,6 +252,25 @@ async fn side_conversation_follows_its_parent_to_another_queue() {
 }
 
 #[tokio::test]
+async fn audit_entry_of_a_forward_keeps_only_the_domain_after_an_erasure() {
+    let api = TestApi::start().await;
+    let conversation_id = receive_email(&api, ADA).to_string();
+    let forward = v1::ForwardConversationRequest {
+        conversation_id: conversation_id.clone(),
+        to: " Eve@Elsewhere.example".into(),
+        ..Default::default()
+    };
+
+    // The entry comes before the action, so it does not matter that the subject is missing.
+    api.call(forward).await.unwrap_err();
+    api.call(v1::RemoveConversationRequest { conversation_id }).await.unwrap();
+
+    let log = api.call(v1::ListAuditEntriesRequest::default()).await.unwrap();
+    let log = format!("{log:?}");
+    assert!(log.contains("elsewhere.example") && !log.to_lowercase().contains("eve@"), "{log}");
+}
+
+#[tokio::test]
 async fn forward_keeps_the_lines_of_its_quotation() {
     let api = TestApi::start().await;
     let id = api.chats.start_conversation_with(VisitorId::from_uuid(Uuid::now_v7()), |start| {

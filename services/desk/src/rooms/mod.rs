@@ -11,6 +11,7 @@
 //! messages from the pushed heads. A push to a device waits for 5 s in the desk's memory, so a
 //! restart may lose it.
 
+mod members;
 mod store;
 #[cfg(test)]
 mod tests;
@@ -22,6 +23,7 @@ use crate::validate::normalize_name;
 use frontdesk_core::conversation::MAX_MENTIONS;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::payment_cards::mask_card_numbers;
+use frontdesk_core::principal::UserRole;
 use frontdesk_core::tickets::ConversationReference;
 use frontdesk_desk_rpc::staff_pushes::StaffAlert;
 use frontdesk_desk_store::desk::{
@@ -75,6 +77,8 @@ fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(list_rooms);
     handlers.add(ensure_room);
     handlers.add(delete_room);
+    handlers.add(members::list_room_members);
+    handlers.add(members::set_room_member);
     handlers.add(read_room);
     handlers.add_idempotent(post_to_room);
     handlers.add(delete_room_message);
@@ -84,6 +88,15 @@ async fn find_visible_room(call: &ApiCall, id: &str) -> Result<(Uuid, Room), Des
     let id: Uuid = id.parse().unwrap_or_default();
     let mut found = call.desk.store.list_rooms(call.site(), call.author.id, Some(id)).await?;
     Ok((id, found.pop().ok_or(DeskError::NotFound("room"))?))
+}
+
+async fn find_team_room(call: &ApiCall, id: &str) -> Result<(Uuid, Room), DeskError> {
+    let (id, room) = find_visible_room(call, id).await?;
+    if room.colleague_id.is_empty() {
+        Ok((id, room))
+    } else {
+        Err(DeskError::NotFound("team room"))
+    }
 }
 
 async fn list_rooms(
@@ -112,13 +125,20 @@ async fn ensure_room(call: ApiCall, request: v1::EnsureRoomRequest) -> Result<Ro
             me.max(other)
         )
     } else {
+        let name = normalize_name(&request.name)?;
+        // The answer would tell whether a hidden room has this name.
+        if call.caller.role == UserRole::RestrictedAgent {
+            return Err(DeskError::Forbidden(
+                "a restricted agent cannot create a team room".into(),
+            ));
+        }
         sql!(
             "INSERT INTO rooms (site, id, name) SELECT $1::text, $2::uuid, $3::text
             WHERE {MAX_TEAM_ROOMS} > (SELECT count(*) FROM rooms WHERE site = $1 AND name <> $3)
             ON CONFLICT (site, name) DO UPDATE SET site = $1 RETURNING id",
             site,
             Uuid::now_v7(),
-            normalize_name(&request.name)?
+            name
         )
     };
 
@@ -132,10 +152,7 @@ async fn ensure_room(call: ApiCall, request: v1::EnsureRoomRequest) -> Result<Ro
 async fn delete_room(call: ApiCall, request: v1::DeleteRoomRequest) -> Result<Room, DeskError> {
     let store = &call.desk.store;
     let site = call.site();
-    let (id, room) = find_visible_room(&call, &request.room_id).await?;
-    if !room.colleague_id.is_empty() {
-        return Err(DeskError::NotFound("team room"));
-    }
+    let (id, room) = find_team_room(&call, &request.room_id).await?;
     let select = sql!("SELECT id FROM room_messages WHERE room = $1 LIMIT 500", id);
     store.erase_room_messages(site, select).await?;
     let delete = sql!("DELETE FROM rooms WHERE site = $1 AND id = $2", site, id);

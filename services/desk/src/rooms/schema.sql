@@ -32,6 +32,14 @@ CREATE INDEX room_messages_by_age ON room_messages (site, sent_at);
 CREATE INDEX room_messages_with_links ON room_messages (site) WHERE links <> '[]';
 /*postgres ALTER TABLE room_messages ALTER COLUMN body SET STATISTICS 0;*/
 
+-- The team rooms that an account sees while it is a restricted agent.
+CREATE TABLE room_members (
+    site text NOT NULL,
+    account uuid NOT NULL,
+    room uuid NOT NULL REFERENCES rooms (id) ON DELETE CASCADE,
+    PRIMARY KEY (site, account, room)
+);
+
 CREATE TABLE room_reads (
     room uuid NOT NULL REFERENCES rooms (id) ON DELETE CASCADE,
     account uuid NOT NULL,

@@ -21,6 +21,10 @@ const LINKING: &str = "FROM room_messages /*sqlite INDEXED BY room_messages_with
     WHERE site = $1 AND links <> '[]'";
 const UNREAD: &str = "FROM room_messages m WHERE m.room = r.id AND author <> $2
     AND seq > greatest(coalesce(read_seq, 0), last_seq - 1000)";
+/// For a team room. The role comes from the account, because a push has no caller.
+const OPEN_TO_READER: &str =
+    "(id IN (SELECT room FROM room_members WHERE site = $1 AND account = $2)
+    OR NOT EXISTS (SELECT 1 FROM accounts me WHERE me.id = $2 AND me.role = 'restricted_agent'))";
 
 impl DeskStore {
     /// All rooms that `reader` may see, or `only` one. No other statement checks that right.
@@ -35,7 +39,7 @@ impl DeskStore {
                 (SELECT count(*) {UNREAD}),
                 (SELECT coalesce(max(seq), 0) {UNREAD} AND addressees LIKE $3),
                 erasure_count
-            FROM (SELECT * FROM rooms WHERE site = $1 AND name > ''
+            FROM (SELECT * FROM rooms WHERE site = $1 AND name > '' AND {OPEN_TO_READER}
                 UNION ALL SELECT * FROM rooms WHERE site = $1 AND first_member = $2
                 UNION ALL SELECT * FROM rooms WHERE site = $1 AND second_member = $2) AS r
             LEFT JOIN room_reads d ON d.room = r.id AND d.account = $2
@@ -73,7 +77,13 @@ impl DeskStore {
         );
         let changed: Vec<(AgentId, u32)> =
             self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await?;
-        Ok(RoomChanges { revision, team_rooms, own_revisions: changed.into_iter().collect() })
+        let own_revisions = changed.into_iter().collect();
+
+        let select = sql!("SELECT account, room FROM room_members WHERE site = $1", site);
+        let members: Vec<(AgentId, String)> = self
+            .fetch_all(select, |row| Ok((row.read()?, row.read::<Uuid>()?.to_string())))
+            .await?;
+        Ok(RoomChanges { revision, team_rooms, own_revisions, members })
     }
 
     /// Only from team rooms. Otherwise an export would show direct messages to a third person.

@@ -1,10 +1,15 @@
-//! Tests which messages of rooms go with retention, and with a customer's export and erasure.
+//! Tests which messages of rooms go with retention, and with a customer's export and erasure,
+//! and who sees a room.
 
 use crate::test_api::TestApi;
+use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_rpc::desk::Desk as _;
+use frontdesk_desk_rpc::desk_api::ForwardedCall;
 use frontdesk_desk_rpc::visitor_data::VisitorData as _;
+use frontdesk_fakes::test_principal;
 use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 
 async fn ensure_room(api: &TestApi) -> String {
@@ -95,4 +100,38 @@ async fn direct_message_concerns_only_its_two_members() {
     assert!(changes.team_rooms.is_empty());
     assert_eq!(changes.own_revisions, [(author, 2), (colleague, 2)].into());
     assert!(api.desk.read_room_changes(&site, 2).await.unwrap().own_revisions.is_empty());
+}
+
+#[tokio::test]
+async fn restricted_agent_sees_only_the_team_rooms_to_which_they_were_added() {
+    let api = TestApi::start().await;
+    let document = "agents: [{ email: rita@x.example, name: Rita, role: restricted_agent }]".into();
+    api.call(v1::ApplyConfigurationRequest { document, ..Default::default() }).await.unwrap();
+    post(&api, "Hello", 0).await;
+    let room_id = ensure_room(&api).await;
+    let members = v1::ListRoomMembersRequest { room_id: room_id.clone() };
+    let colleague_id =
+        api.call(members.clone()).await.unwrap().restricted_agents[0].colleague_id.clone();
+    let as_rita = |call: &mut ForwardedCall| {
+        call.author.id = colleague_id.parse().unwrap();
+        call.caller = test_principal(UserRole::RestrictedAgent, call.author.id.as_uuid());
+    };
+    let check_access = async |is_member: bool| {
+        let rooms = api.call_with(v1::ListRoomsRequest {}, as_rita).await.unwrap().rooms;
+        let read = v1::ReadRoomRequest { room_id: room_id.clone(), ..Default::default() };
+        let may_read = api.call_with(read, as_rita).await.is_ok();
+        let is_listed = api.call(members.clone()).await.unwrap().restricted_agents[0].is_member;
+        assert_eq!([!rooms.is_empty(), may_read, is_listed], [is_member; 3]);
+    };
+
+    check_access(false).await;
+    for is_member in [true, false] {
+        let room_id = room_id.clone();
+        let colleague_id = colleague_id.clone();
+        api.call(v1::SetRoomMemberRequest { room_id, colleague_id, is_member }).await.unwrap();
+        check_access(is_member).await;
+    }
+
+    let by_name = v1::EnsureRoomRequest { name: "All".into(), ..Default::default() };
+    assert!(matches!(api.call_with(by_name, as_rita).await, Err(ApiError::Forbidden(_))));
 }

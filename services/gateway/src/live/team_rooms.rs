@@ -11,7 +11,8 @@ use std::sync::atomic::Ordering;
 
 pub(crate) fn start_watching_rooms(live: &Arc<LiveState>, reader: &Arc<ReaderConnection>) {
     let Some(agent) = reader.principal.agent_id() else { return };
-    if reader.principal.is_bot || !live.rooms.add_watcher(reader, RoomWatcher::new(agent)) {
+    let watcher = RoomWatcher::new(agent, reader.principal.role);
+    if reader.principal.is_bot || !live.rooms.add_watcher(reader, watcher) {
         return;
     }
 

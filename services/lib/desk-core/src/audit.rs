@@ -1,15 +1,19 @@
 //! The entries of the audit log, and which accesses to a conversation get one. The log cannot be
-//! erased, so an entry must never describe a customer.
+//! erased, so an entry must never describe a customer. Of an outside recipient it keeps only the
+//! domain.
 //!
 //! We offer no way to delete an entry, because somebody who wants to hide an action would use it.
 
 use derive_more::Display;
+use frontdesk_core::conversation::MAX_COPIES;
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AgentId, AuditId, SiteId};
 use frontdesk_core::principal::{Participant, ParticipantKind, Principal, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::{derive_uuid, is_derived_uuid};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::str::FromStr;
 use std::sync::Arc;
 use uuid::Uuid;
@@ -292,6 +296,15 @@ impl AuditQuery {
         let action = None;
         Self { site, from, to, actor, action, subject: None, before: None, limit: MAX_PAGE_ENTRIES }
     }
+}
+
+/// Where a conversation has gone, for the detail `to_domains`. An erasure removes the addresses from
+/// the conversation, so without this nobody could tell afterwards who got a copy. A whole address
+/// would name a person for ever. Texts that are no addresses are left out.
+pub fn recipient_domains(addresses: &[impl AsRef<str>]) -> BTreeSet<String> {
+    let texts = addresses.iter().take(MAX_COPIES);
+    let addresses = texts.filter_map(|text| EmailAddress::from_header(text.as_ref().trim()));
+    addresses.map(|address| address.domain().to_owned()).collect()
 }
 
 #[cfg(test)]

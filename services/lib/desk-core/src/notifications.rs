@@ -3,6 +3,7 @@
 
 use crate::site::{AgentAccount, SiteConfig};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Event, EventBody};
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AgentId, Seq};
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -105,8 +106,22 @@ fn list_causes(
     }
 }
 
+/// The only source of a notification's recipient, so that none goes out without the access check.
+/// An owner may sign in with the team's own address. An email to it would only come back.
+pub fn find_notification_address(
+    site: &SiteConfig,
+    summary: &ConversationSummary,
+    account: &AgentAccount,
+) -> Option<EmailAddress> {
+    if !may_notify_account(site, summary, account) {
+        return None;
+    }
+    let address = account.email.parse::<EmailAddress>().ok();
+    address.filter(|address| site.email.find_incoming_address(address).is_none())
+}
+
 /// Access counts at the time of sending, because a follower may have lost it.
-pub fn may_notify_account(
+fn may_notify_account(
     site: &SiteConfig,
     summary: &ConversationSummary,
     account: &AgentAccount,

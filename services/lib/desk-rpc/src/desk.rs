@@ -70,6 +70,8 @@ pub struct RoomChanges {
     pub team_rooms: Vec<v1::TeamRoomHead>,
     /// The changed values of `RoomsPush::own_revision`.
     pub own_revisions: BTreeMap<AgentId, u32>,
+    /// Always all of them, each with the id of a team room to which the account was added.
+    pub members: Vec<(AgentId, String)>,
 }
 
 /// `RemoteDesk` sends these RPCs.

@@ -9,6 +9,7 @@ use serde_json::json;
 impl Week {
     pub(super) async fn ask_outside_help(&mut self) -> Option<()> {
         let id = self.open_new_question(Channel::Email).await?.id;
+        self.api.call(&self.shop.owner, "POST /v1/rooms", json!({ "name": "Team" })).await;
 
         for (role, may_read) in [("collaborator", true), ("restricted_agent", false)] {
             let email = format!("{role}{}@shop.example", rand::random::<u32>());
@@ -23,6 +24,8 @@ impl Week {
             }
             let list = self.api.get(&token, "/v1/conversations").await;
             assert!(may_read || items_of(&list["conversations"]).is_empty(), "{list}");
+            let rooms = self.api.get(&token, "/v1/rooms").await;
+            assert_eq!(!items_of(&rooms["rooms"]).is_empty(), may_read, "{rooms}");
         }
         Some(())
     }

@@ -18,7 +18,7 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::email::EmailClass;
 use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_core::notifications::{
-    NOTIFICATION_LIFETIME, NotificationKind, PlannedNotification, may_notify_account,
+    NOTIFICATION_LIFETIME, NotificationKind, PlannedNotification, find_notification_address,
     plan_notifications,
 };
 use frontdesk_desk_core::site::SiteConfig;
@@ -159,7 +159,6 @@ impl NotificationSubscriber {
         }
     }
 
-    /// An owner may sign in with the team's own address. An email to it would only come back.
     async fn find_recipient(
         &self,
         site: &SiteConfig,
@@ -167,9 +166,7 @@ impl NotificationSubscriber {
         agent: AgentId,
     ) -> Result<Option<EmailAddress>, ApiError> {
         let account = self.0.context.desk.find_agent_account(&site.id, agent).await?;
-        let account = account.filter(|account| may_notify_account(site, summary, account));
-        let address = account.and_then(|account| account.email.parse::<EmailAddress>().ok());
-        Ok(address.filter(|address| site.email.find_incoming_address(address).is_none()))
+        Ok(account.and_then(|account| find_notification_address(site, summary, &account)))
     }
 
     fn draft_notification(

@@ -17,7 +17,7 @@ use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::problem;
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::audit::{AuditAction, recipient_domains};
 use frontdesk_proto::client_errors::error_to_client_error;
 use frontdesk_proto::convert::{
     field_values_from_proto, snooze_request_from_proto, timestamp_to_proto,
@@ -317,7 +317,8 @@ async fn set_email_copies(
     request: v1::SetEmailCopiesRequest,
 ) -> Result<v1::ConversationState, ApiError> {
     let id = request.conversation_id.parse()?;
-    let details = json!({ "copies": request.addresses.len() });
+    let domains = recipient_domains(&request.addresses);
+    let details = json!({ "copies": request.addresses.len(), "to_domains": domains });
     call.as_editor().admit_change(id, AuditAction::SET_EMAIL_COPIES, details).await?;
     let addresses = parse_copies(&call, "addresses", &request.addresses).await?;
 

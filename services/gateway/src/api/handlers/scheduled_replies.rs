@@ -11,7 +11,7 @@ use frontdesk_core::conversation::{Command, ReplyContent, SendTime};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Millis;
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::audit::{AuditAction, recipient_domains};
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
@@ -40,7 +40,8 @@ async fn schedule_reply(
 
     admit_change(&call, id).await?;
     if !blind_copies.is_empty() {
-        let details = json!({ "blind_copies": blind_copies.len() });
+        let domains = recipient_domains(&request.blind_copies);
+        let details = json!({ "blind_copies": blind_copies.len(), "to_domains": domains });
         call.as_editor().admit_change(id, AuditAction::SET_EMAIL_COPIES, details).await?;
     }
 

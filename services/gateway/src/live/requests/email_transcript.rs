@@ -10,7 +10,7 @@ use frontdesk_core::conversation::{CommandEnvelope, Event};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Audience, Origin, UserRole};
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::audit::{AuditAction, recipient_domains};
 use frontdesk_desk_core::email::transcript::{decide_transcript_request, transcript_recipient};
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1::{self, server_frame::Frame};
@@ -45,10 +45,13 @@ async fn submit_transcript_request(
     let summary = client.load_conversation_summary(id).await?;
     let earlier = if summary.has_email_events { load_requests(client, id).await? } else { vec![] };
 
-    // The address is personal data, so only the conversation's event has it.
+    // The address is personal data, so only the conversation's event has all of it.
     let own_address = summary.email_address.as_deref().unwrap_or_default();
     let is_other = !email.is_empty() && !email.eq_ignore_ascii_case(own_address);
-    let details = json!({ "request": earlier.len() + 1, "to_other_address": is_other });
+    let mut details = json!({ "request": earlier.len() + 1, "to_other_address": is_other });
+    if is_other && principal.role != UserRole::Visitor {
+        details["to_domains"] = json!(recipient_domains(&[email]));
+    }
     let editor = ConversationEditor::of_client(client);
     editor.audit_change(&summary, AuditAction::EMAIL_TRANSCRIPT, details).await?;
 

@@ -13,6 +13,7 @@ mod begin;
 mod customers;
 mod delayed_rules;
 mod messengers;
+mod notifications;
 mod proptests;
 mod pushes;
 mod questions;

@@ -1,13 +1,13 @@
 // One page of a room's messages. It loads again after each change, so erased messages disappear.
 
 import type { Room, RoomMessage } from "@frontdesk/client/api";
-import { ArrowLeftIcon, Trash2Icon } from "lucide-preact";
+import { ArrowLeftIcon, Trash2Icon, UserPlusIcon } from "lucide-preact";
 import { useEffect } from "preact/hooks";
 import { formatDay, formatTimeOfDay } from "../../ui/format";
 import { MessageText } from "../../ui/markdown-text";
 import { useScrollToEnd } from "../../ui/scroll-to-end";
 import { AgentAvatar } from "../agents/agent-avatar";
-import { ConfirmButton, EmptyState, IconButton, LoadFailure, Loading } from "../kit";
+import { ConfirmButton, EmptyState, IconButton, LoadFailure, Loading, Picker } from "../kit";
 import { navigate, usePageTitle, useRoute } from "../navigation/router";
 import { closeWorkerNotifications } from "../notifications/service-worker";
 import { PAGE_LANGUAGE } from "../page-language";
@@ -29,11 +29,41 @@ export function RoomPane(room: Room) {
       <header class="pane-header">
         <IconButton label={t("rooms")} Icon={ArrowLeftIcon} onClick={() => navigate("#/rooms")} />
         <h2 class="grow truncated">{name}</h2>
+        {store.isSupervisor && !colleagueId && <MemberPicker roomId={roomId} />}
         {store.isSupervisor && !colleagueId && <DeleteButton kind="room" run={deleteRoom} />}
       </header>
       <RoomLog key={beforeSeq} room={room} beforeSeq={beforeSeq} />
       <RoomComposer {...room} />
     </section>
+  );
+}
+
+/** A team without restricted agents never sees it. */
+function MemberPicker({ roomId }: { roomId: string }) {
+  const store = useStaffStore();
+  const { data, reload } = useQuery("ListRoomMembers", { roomId });
+  const agents = data?.restrictedAgents ?? [];
+  if (agents.length === 0) return null;
+
+  const memberIds = agents.flatMap((agent) => (agent.isMember && agent.colleagueId) || []);
+  const toggle = (colleagueId: string) =>
+    store.attempt(async () => {
+      const isMember = !memberIds.includes(colleagueId);
+      await store.call("SetRoomMember", { roomId, colleagueId, isMember });
+      reload();
+    });
+  return (
+    <Picker
+      label={t("members")}
+      class="icon-button"
+      Icon={UserPlusIcon}
+      options={agents.map(({ colleagueId = "", name = "" }) => ({
+        value: colleagueId,
+        label: name,
+      }))}
+      value={memberIds}
+      onPick={toggle}
+    />
   );
 }
 

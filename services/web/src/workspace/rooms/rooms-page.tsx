@@ -23,6 +23,7 @@ export default function RoomsPage() {
   const room = all?.find(({ roomId }) => roomId === path[0]);
   const listed = all?.filter((one) => !one.colleagueId || one.lastSeq || one === room);
   listed?.sort((a, b) => Number(!!a.colleagueId) - Number(!!b.colleagueId));
+  const isRestricted = store.mayEdit && !store.mayPick;
   useTeam();
   const [text, setText] = useState("");
   const colleagues = useOtherColleagues(text, false);
@@ -44,7 +45,7 @@ export default function RoomsPage() {
           options={colleagues.map(({ id, name }) => ({ value: id, label: name }))}
           onType={setText}
           onPick={(colleagueId) => open({ colleagueId })}
-          create={(name) => open({ name })}
+          create={isRestricted ? undefined : (name) => open({ name })}
         >
           {t("new")}
         </Picker>

@@ -3,6 +3,7 @@
 use super::fixtures::channels::email_command;
 
 use super::*;
+use crate::access::ReadableQueues;
 
 /// Unassigned in the inbox. The word "parcel" moves a conversation to `support`.
 fn chat_in_inbox() -> ChatWithRules {
@@ -127,4 +128,24 @@ fn answered_conversation_leaves_the_list_of_a_bot() {
         chat.now_secs = chat.conversation.summary().next_timer_at().unwrap().as_millis() / 1_000;
         assert_eq!(chat.run_command(&Origin::System, &Command::CheckTimers), [expected]);
     }
+}
+
+#[test]
+fn owner_hides_a_conversation_outside_the_callers_queues_unless_it_is_theirs() {
+    let mut chat = chat_in_inbox();
+    let limit_bob_to = |queue: &str| Principal {
+        queues: ReadableQueues::Only(vec![queue_id(queue)]),
+        ..principal_with_id(SITE, UserRole::Agent, BOB)
+    };
+    let outsider = limit_bob_to("support");
+    let origin = Origin::Client(outsider.clone());
+
+    assert!(chat.conversation.may_read_conversation(&limit_bob_to("sales")));
+    assert!(!chat.conversation.may_read_conversation(&outsider));
+    assert_eq!(chat.try_command(&origin, &note_command("a")), Err(CommandError::NotFound));
+
+    chat.run_command(&Origin::System, &Command::AssignInTurn { assignee: agent_participant(BOB) });
+
+    assert!(chat.conversation.may_read_conversation(&outsider));
+    assert!(chat.try_command(&origin, &note_command("a")).is_ok());
 }
