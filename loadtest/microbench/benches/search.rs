@@ -5,9 +5,8 @@
 //! `CONVERSATIONS` sets their number; the default is 100,000.
 
 use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
-use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::principal::{Principal, ReadableQueues, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::search::{
     EntryTerms, IndexEntry, IndexPosition, IndexQuery, SearchFilter, SearchedState,

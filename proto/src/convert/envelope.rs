@@ -138,10 +138,9 @@ pub fn decode_command_envelope(bytes: Bytes) -> Result<CommandEnvelope, ConvertE
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::access::ReadableQueues;
     use frontdesk_core::conversation::{Activity, Attachment};
     use frontdesk_core::ids::AttachmentId;
-    use frontdesk_core::principal::UserRole;
+    use frontdesk_core::principal::{ReadableQueues, UserRole};
     use proptest::prelude::*;
     use uuid::Uuid;
 

@@ -4,10 +4,9 @@ use super::enums::{WireEnum as _, required_enum};
 use super::error::{ConvertError, parse_field};
 use crate::{internal, v1};
 use bytes::Bytes;
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::addresses::{CustomerAddress, Verification};
 use frontdesk_core::ids::QueueId;
-use frontdesk_core::principal::{Participant, ParticipantKind, Principal};
+use frontdesk_core::principal::{Participant, ParticipantKind, Principal, ReadableQueues};
 use uuid::Uuid;
 
 /// To the wire; the system has an empty id.

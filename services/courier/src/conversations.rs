@@ -4,7 +4,7 @@
 use super::files::StoredFiles;
 use crate::CourierContext;
 use crate::event_pages::read_events;
-use frontdesk_core::access::{ReadableQueues, SystemRight};
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{
     Activity, Command, CommandEnvelope, CommandOutcome, CompanyFacts, ConversationSummary,
@@ -12,7 +12,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::WriteAttempt;
-use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::principal::{Origin, Principal, ReadableQueues, UserRole};
 use frontdesk_desk_core::customers::CustomerFacts;
 use frontdesk_desk_core::site::AttachmentState::{Sending, Sent, Uploaded};
 use frontdesk_desk_core::site::SiteConfig;

@@ -23,9 +23,8 @@ use crate::live::frames::codec::{
 };
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::principal::{Principal, ReadableQueues, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::audit::AuditPosition;
 use frontdesk_proto::v1::server_frame::Frame;

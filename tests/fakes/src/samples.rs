@@ -1,10 +1,9 @@
 //! Ids, people and commands that many tests need.
 
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{Command, StartRequest};
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, QueueId, SiteId};
 use frontdesk_core::presence::build_node_id;
-use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::principal::{Principal, ReadableQueues, UserRole};
 use frontdesk_core::time::Timestamp;
 use uuid::Uuid;
 

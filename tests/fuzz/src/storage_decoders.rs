@@ -2,11 +2,10 @@
 
 use crate::fuzz_target::{FuzzTarget, new_fuzz_target};
 use crate::round_trip::fuzz_json;
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{Command, Conversation, StartRequest};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::principal::{Origin, Principal, ReadableQueues, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_proto::convert::{decode_event, encode_event};

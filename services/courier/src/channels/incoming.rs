@@ -5,7 +5,6 @@ use super::IncomingMessage;
 use super::channel::Channel;
 use super::store::SenderThread;
 use crate::conversations::{Arrival, hash_fields, hashed_message_id, visitor_origin};
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{
     Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_EMAIL_BYTES,
     MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, MessageReferral, MessageSource,
@@ -15,7 +14,7 @@ use frontdesk_core::files::file_name::changes_text_direction;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::messages::escape_markdown;
-use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::principal::{Origin, Principal, ReadableQueues, UserRole};
 use frontdesk_desk_core::channels::{CHANNEL_PATIENCE, ChannelHistory, OptChoice};
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::metric_catalog;

@@ -2,8 +2,7 @@
 
 use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::error::DeskError;
-use frontdesk_core::access::ReadableQueues;
-use frontdesk_core::principal::Principal;
+use frontdesk_core::principal::{Principal, ReadableQueues};
 use frontdesk_desk_core::audit::{
     AuditActorFilter, AuditAuthor, AuditEntry, AuditQuery, MAX_PAGE_ENTRIES,
 };

@@ -12,7 +12,7 @@ use crate::customers::{
 use crate::error::DeskError;
 use crate::feature::Feature;
 use first_files::{return_draft_files, take_draft_files};
-use frontdesk_core::access::{ReadableQueues, SystemRight};
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::addresses::ClaimedAddress;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ContactDetails, EMAIL_ATTRIBUTE, MAX_NAME_CHARS, MAX_TEXT_BYTES,
@@ -21,7 +21,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, VisitorId};
-use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
+use frontdesk_core::principal::{Audience, Origin, Principal, ReadableQueues, UserRole};
 use frontdesk_desk_core::customers::CustomerFacts;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_store::desk::FeatureTables;

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::test_api::TestApi;
-use frontdesk_core::access::ReadableQueues;
+use frontdesk_core::principal::ReadableQueues;
 use frontdesk_core::visitor_ids::email_visitor_id;
 
 fn first_message(kind: FirstMessageKind) -> CreateConversationRequest {

@@ -5,13 +5,15 @@ use crate::api::ApiCall;
 use crate::conversations::derive_id;
 use crate::error::DeskError;
 use bytes::Bytes;
-use frontdesk_core::access::{ReadableQueues, SystemRight};
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::conversation::{
     Attachment, Command, CommandEnvelope, ConversationSummary, CopiedMessage, Event, LinkKind,
     LinkedOpening,
 };
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq};
-use frontdesk_core::principal::{Audience, Origin, Participant, Principal, UserRole};
+use frontdesk_core::principal::{
+    Audience, Origin, Participant, Principal, ReadableQueues, UserRole,
+};
 use frontdesk_desk_core::site::AttachmentState::{Pending, Sending, Sent, Uploaded};
 use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
 use frontdesk_desk_store::attachments::{IncomingFile, measure_file_operation};

@@ -8,14 +8,14 @@ use super::store::ImportedIds;
 use crate::customers::{read_customer_reference, store_referenced_customer};
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
-use frontdesk_core::access::{ReadableQueues, SystemRight};
+use frontdesk_core::access::SystemRight;
 use frontdesk_core::addresses::EMAIL_CHANNEL;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationHistory, ConversationSummary, EMAIL_ATTRIBUTE,
     HistoricMessage, MAX_IMPORTED_MESSAGES, MAX_NAME_CHARS,
 };
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::principal::{Origin, Principal, ReadableQueues, UserRole};
 use frontdesk_desk_core::customers::CustomerFacts;
 use frontdesk_proto::v1::{self, ImportOutcome};
 use frontdesk_rpc::ApiError;

@@ -3,8 +3,8 @@
 use crate::api::ApiCall;
 use crate::error::DeskError;
 use crate::store::DeskStore;
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::principal::ReadableQueues;
 use frontdesk_desk_core::inbox::{AlertReader, MAX_COUNTED_ALERTS, MAX_LISTED_ALERTS};
 use frontdesk_desk_rpc::list_requests::alert_to_proto;
 use frontdesk_desk_store::desk::{Row, StoreResult, as_json};

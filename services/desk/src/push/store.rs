@@ -2,9 +2,9 @@
 
 use crate::feature_revisions::raise_feature_revision;
 use crate::store::DeskStore;
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::AgentProfile;
+use frontdesk_core::principal::ReadableQueues;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::open_sign_ins::SignInId;
 use frontdesk_desk_core::push::{PushRecipients, PushSubscription};

@@ -11,7 +11,7 @@
 //! messages from the pushed heads. A push to a device waits for 5 s in the desk's memory, so a
 //! restart may lose it.
 
-mod members;
+mod access;
 mod store;
 #[cfg(test)]
 mod tests;
@@ -20,6 +20,7 @@ use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::validate::normalize_name;
+use access::{find_team_room, find_visible_room};
 use frontdesk_core::conversation::MAX_MENTIONS;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::payment_cards::mask_card_numbers;
@@ -77,26 +78,11 @@ fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(list_rooms);
     handlers.add(ensure_room);
     handlers.add(delete_room);
-    handlers.add(members::list_room_members);
-    handlers.add(members::set_room_member);
+    handlers.add(access::list_room_members);
+    handlers.add(access::set_room_member);
     handlers.add(read_room);
     handlers.add_idempotent(post_to_room);
     handlers.add(delete_room_message);
-}
-
-async fn find_visible_room(call: &ApiCall, id: &str) -> Result<(Uuid, Room), DeskError> {
-    let id: Uuid = id.parse().unwrap_or_default();
-    let mut found = call.desk.store.list_rooms(call.site(), call.author.id, Some(id)).await?;
-    Ok((id, found.pop().ok_or(DeskError::NotFound("room"))?))
-}
-
-async fn find_team_room(call: &ApiCall, id: &str) -> Result<(Uuid, Room), DeskError> {
-    let (id, room) = find_visible_room(call, id).await?;
-    if room.colleague_id.is_empty() {
-        Ok((id, room))
-    } else {
-        Err(DeskError::NotFound("team room"))
-    }
 }
 
 async fn list_rooms(

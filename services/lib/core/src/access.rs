@@ -15,59 +15,10 @@
 //! own. A search for the right's name finds all of these places.
 
 use crate::conversation::ConversationSummary;
-use crate::ids::{AgentId, QueueId};
-use crate::principal::{Audience, Principal, UserRole};
-use serde::{Deserialize, Serialize};
-
-/// The queues in which a reader may look up conversations of others. It has no default, because a
-/// forgotten limit must not mean all queues.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ReadableQueues {
-    All,
-    /// Empty for a restricted agent.
-    Only(Vec<QueueId>),
-}
+use crate::ids::AgentId;
+use crate::principal::{Audience, Principal, ReadableQueues};
 
 impl ReadableQueues {
-    pub const NONE: Self = Self::Only(Vec::new());
-
-    /// On a site that does not limit agents to their own queues.
-    pub fn widest_for(role: UserRole) -> Self {
-        if role == UserRole::RestrictedAgent { Self::NONE } else { Self::All }
-    }
-
-    /// For a caller whose account and site have not been read yet.
-    pub fn narrowest_for(role: UserRole) -> Self {
-        if role.reads_like_agent() { Self::NONE } else { Self::widest_for(role) }
-    }
-
-    /// The queues whose unassigned conversations call for this person's attention.
-    pub fn for_alerts(role: UserRole, served: &[QueueId]) -> Self {
-        if role.may_pick() { Self::from_served_queues(served) } else { Self::NONE }
-    }
-
-    /// An agent without a list serves all queues.
-    pub fn from_served_queues(served: &[QueueId]) -> Self {
-        if served.is_empty() { Self::All } else { Self::Only(served.to_vec()) }
-    }
-
-    /// `None` stands for all queues.
-    pub fn as_list(&self) -> Option<&[QueueId]> {
-        match self {
-            Self::All => None,
-            Self::Only(queues) => Some(queues),
-        }
-    }
-
-    pub fn is_limited(&self) -> bool {
-        *self != Self::All
-    }
-
-    pub fn include(&self, queue: &QueueId) -> bool {
-        self.as_list().is_none_or(|queues| queues.contains(queue))
-    }
-
     /// Whether the agent may read the conversation outside these queues too.
     pub fn count_as_own(&self, agent: AgentId, summary: &ConversationSummary) -> bool {
         if *self == Self::NONE {
@@ -79,13 +30,9 @@ impl ReadableQueues {
 }
 
 impl Principal {
-    /// Whether some queues are hidden from the caller, and with them some customers.
-    pub fn is_limited(&self) -> bool {
-        self.queues.is_limited() && !self.role.may_supervise()
-    }
-
     /// Whether the conversation is in the caller's queues, or is their own. That lets an agent pick
-    /// it and see its customer. It gives no right to read, because a colleague's live chat is private.
+    /// it and see its customer. It gives no right to read, because a colleague's live chat is
+    /// private.
     pub fn is_within_limits(&self, summary: &ConversationSummary) -> bool {
         !self.is_limited()
             || self.queues.include(&summary.queue)

@@ -1,7 +1,6 @@
 //! The participants of a conversation, and the callers who send commands.
 
-use crate::access::ReadableQueues;
-use crate::ids::{AgentId, SiteId, VisitorId};
+use crate::ids::{AgentId, QueueId, SiteId, VisitorId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -124,7 +123,57 @@ impl UserRole {
     }
 }
 
-/// An authenticated caller, with its site and rights.
+/// The queues in which a reader may look up conversations of others. It has no default, because a
+/// forgotten limit must not mean all queues.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ReadableQueues {
+    All,
+    /// Empty for a restricted agent.
+    Only(Vec<QueueId>),
+}
+
+impl ReadableQueues {
+    pub const NONE: Self = Self::Only(Vec::new());
+
+    /// On a site that does not limit agents to their own queues.
+    pub fn widest_for(role: UserRole) -> Self {
+        if role == UserRole::RestrictedAgent { Self::NONE } else { Self::All }
+    }
+
+    /// For a caller whose account and site have not been read yet.
+    pub fn narrowest_for(role: UserRole) -> Self {
+        if role.reads_like_agent() { Self::NONE } else { Self::widest_for(role) }
+    }
+
+    /// The queues whose unassigned conversations call for this person's attention.
+    pub fn for_alerts(role: UserRole, served: &[QueueId]) -> Self {
+        if role.may_pick() { Self::from_served_queues(served) } else { Self::NONE }
+    }
+
+    /// An agent without a list serves all queues.
+    pub fn from_served_queues(served: &[QueueId]) -> Self {
+        if served.is_empty() { Self::All } else { Self::Only(served.to_vec()) }
+    }
+
+    /// `None` stands for all queues.
+    pub fn as_list(&self) -> Option<&[QueueId]> {
+        match self {
+            Self::All => None,
+            Self::Only(queues) => Some(queues),
+        }
+    }
+
+    pub fn is_limited(&self) -> bool {
+        *self != Self::All
+    }
+
+    pub fn include(&self, queue: &QueueId) -> bool {
+        self.as_list().is_none_or(|queues| queues.contains(queue))
+    }
+}
+
+/// An authenticated caller, with its site and rights. `access` says who enforces its limits.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Principal {
     /// Every lookup is limited to this site.
@@ -153,6 +202,11 @@ impl Principal {
             UserRole::Supervisor | UserRole::Administrator => ParticipantKind::Supervisor,
         };
         Participant { kind, id: self.id, name: self.name.clone() }
+    }
+
+    /// Whether some queues are hidden from the caller, and with them some customers.
+    pub fn is_limited(&self) -> bool {
+        self.queues.is_limited() && !self.role.may_supervise()
     }
 
     /// The events that the caller may see.

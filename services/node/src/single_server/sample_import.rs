@@ -3,9 +3,8 @@
 use super::SingleServer;
 use super::error::SingleServerError;
 use crate::operator_identity::current_operator;
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::principal::Principal;
+use frontdesk_core::principal::{Principal, ReadableQueues};
 use frontdesk_desk_rpc::api_methods::api_methods;
 use frontdesk_desk_rpc::desk_api::ForwardedCall;
 use frontdesk_proto::method::UnaryRequest;

@@ -2,8 +2,7 @@
 
 use super::table::GatewayHandlers;
 use crate::api::calls::Call;
-use frontdesk_core::access::ReadableQueues;
-use frontdesk_core::principal::Participant;
+use frontdesk_core::principal::{Participant, ReadableQueues};
 use frontdesk_core::queue_routes::{VisitContext, choose_route};
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_rpc::convert::{queue_view_to_proto, routing_explanation_to_proto};

@@ -1,7 +1,6 @@
 //! The settings that decide which rows a connection gets. Its lists are opened again when they change.
 
-use frontdesk_core::access::ReadableQueues;
-use frontdesk_core::principal::Principal;
+use frontdesk_core::principal::{Principal, ReadableQueues};
 use frontdesk_desk_core::inbox::{
     AlertReader, InboxFilter, InboxReader, ListAudience, ListIndex, OpenList,
 };

@@ -12,10 +12,11 @@ use super::reactions::hours::{leave_closed_queue, tell_if_closed};
 use super::reactions::reaction::RuleReaction;
 use super::reactions::routes::route_first_question;
 use super::state::Conversation;
-use crate::access::ReadableQueues;
 use crate::conversation::values::{CommandError, QueuedReason, is_messenger};
 use crate::ids::ConversationId;
-use crate::principal::{Audience, Origin, Participant, ParticipantKind, Principal, UserRole};
+use crate::principal::{
+    Audience, Origin, Participant, ParticipantKind, Principal, ReadableQueues, UserRole,
+};
 use crate::protocol_limits::MAX_NAME_CHARS;
 use crate::rules::RuleEngine;
 use crate::text::cut_to_bytes;

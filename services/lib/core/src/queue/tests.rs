@@ -1,12 +1,11 @@
 //! Tests order and position: single cases, and properties that hold for any summaries.
 
 use super::*;
-use crate::access::ReadableQueues;
 use crate::conversation::{
     Command, Conversation, ConversationPhase, ConversationSummary, Offer, StartRequest,
 };
 use crate::ids::{AgentId, ConversationId, OfferId, Seq};
-use crate::principal::{Origin, Participant, Principal, UserRole};
+use crate::principal::{Origin, Participant, Principal, ReadableQueues, UserRole};
 pub(super) use crate::test_support::{at_secs as at, queue_id as queue};
 use crate::time::Millis;
 use proptest::prelude::*;

@@ -3,14 +3,13 @@
 use super::{TrialOutcome, TrialReply, TrialScript};
 use crate::assistant::Transcript;
 use crate::site::SiteConfig;
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{
     ActionEnd, ActionOutcome, AskedQuestion, AssistantReply, AssistantReplyFacts, Command,
     CommandError, Conversation, ConversationSummary, EndedAction, Event, EventBody, SignedCustomer,
     StartRequest,
 };
 use frontdesk_core::ids::{ActionId, ClientMsgId, ConversationId, Seq};
-use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::principal::{Origin, Principal, ReadableQueues, UserRole};
 use frontdesk_core::rules::{AnswerInput, AssistantSettings, RuleEngine, SiteRules};
 use frontdesk_core::time::Timestamp;
 use serde_json::{Value, json};

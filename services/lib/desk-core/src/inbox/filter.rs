@@ -4,10 +4,9 @@ use super::{
     AgentHash, FIRST_RATING_BIT, HAS_DUE_TIME, HAS_PRIORITY, IS_COVERED, ListFact, ListTerm,
     ListedPhase, flags_of_terms,
 };
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, CompanyId, QueueId, VisitorId};
-use frontdesk_core::principal::Principal;
+use frontdesk_core::principal::{Principal, ReadableQueues};
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 

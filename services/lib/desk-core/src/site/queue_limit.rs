@@ -3,9 +3,8 @@
 
 use super::SiteConfig;
 use super::agents::AgentAccount;
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::principal::Principal;
+use frontdesk_core::principal::{Principal, ReadableQueues};
 
 impl AgentAccount {
     pub fn readable_queues(&self, site: &SiteConfig) -> ReadableQueues {

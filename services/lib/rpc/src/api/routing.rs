@@ -59,8 +59,8 @@ pub trait Routing: Send + Sync + 'static {
     ) -> Result<(), ApiError>;
 
     /// Assigns a conversation in any phase. The caller has checked the assignee's account and
-    /// `Principal::is_within_limits`. `InvalidState` if the precondition fails, or if the conversation is
-    /// live and the assignee is not online or is full. Repeating it is harmless.
+    /// `Principal::is_within_limits`. `InvalidState` if the precondition fails, or if the
+    /// conversation is live and the assignee is not online or is full. Repeating it is harmless.
     async fn assign_conversation(
         &self,
         principal: &Principal,

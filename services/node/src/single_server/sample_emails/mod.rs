@@ -3,9 +3,8 @@
 
 use super::SingleServer;
 use super::error::SingleServerError;
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::conversation::{Command, CommandEnvelope};
-use frontdesk_core::principal::{Origin, Principal};
+use frontdesk_core::principal::{Origin, Principal, ReadableQueues};
 use frontdesk_desk::DevSite;
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};

@@ -3,7 +3,7 @@
 use super::fixtures::channels::email_command;
 
 use super::*;
-use crate::access::ReadableQueues;
+use crate::principal::ReadableQueues;
 
 /// Unassigned in the inbox. The word "parcel" moves a conversation to `support`.
 fn chat_in_inbox() -> ChatWithRules {

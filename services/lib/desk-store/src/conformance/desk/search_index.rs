@@ -2,9 +2,8 @@
 
 use super::TestDatabase;
 use crate::desk::DeskDatabase;
-use frontdesk_core::access::ReadableQueues;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
-use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::principal::{Principal, ReadableQueues, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::search::{
     EntryTerms, IndexEntry, IndexQuery, SearchFilter, SearchedState,

@@ -1,8 +1,9 @@
-//! Adds restricted agents to team rooms. They often work for another company, so the team's talk is
-//! closed to them until a supervisor opens a room. A mention does not open it, because any agent
-//! could then hand out the room's whole history by accident.
+//! Finds the rooms that a caller may see, and adds restricted agents to team rooms.
+//!
+//! Such agents often work for another company, so the team's talk is closed to them until a
+//! supervisor opens a room. A mention does not open it, because any agent could then hand out the
+//! room's whole history by accident.
 
-use super::find_team_room;
 use super::store::with_room_pushes;
 use crate::api::ApiCall;
 use crate::error::DeskError;
@@ -15,6 +16,27 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 const MAX_LISTED_AGENTS: u32 = 1_000;
+
+pub(super) async fn find_visible_room(
+    call: &ApiCall,
+    id: &str,
+) -> Result<(Uuid, v1::Room), DeskError> {
+    let id: Uuid = id.parse().unwrap_or_default();
+    let mut found = call.desk.store.list_rooms(call.site(), call.author.id, Some(id)).await?;
+    Ok((id, found.pop().ok_or(DeskError::NotFound("room"))?))
+}
+
+pub(super) async fn find_team_room(
+    call: &ApiCall,
+    id: &str,
+) -> Result<(Uuid, v1::Room), DeskError> {
+    let (id, room) = find_visible_room(call, id).await?;
+    if room.colleague_id.is_empty() {
+        Ok((id, room))
+    } else {
+        Err(DeskError::NotFound("team room"))
+    }
+}
 
 pub(super) async fn list_room_members(
     call: ApiCall,
