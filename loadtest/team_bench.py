@@ -41,7 +41,7 @@ OFFICE_IP = "127.1.0.1"
 SETTINGS = CHEAP_PASSWORDS | {
     # Visitors stand for many networks. The office is outside this range, and has the default limits.
     "FRONTDESK_GATEWAY__UNLIMITED_NETWORKS": '["127.0.0.0/16"]',
-    "FRONTDESK_COURIER__WEBHOOK_ALLOWED_NETWORKS": '["127.0.0.1/32"]',
+    "FRONTDESK_COURIER__PRIVATE_ENDPOINTS": '[{host="127.0.0.1",port=0,purposes=["webhooks"]}]',
 }
 SETTLE_SECONDS = 10
 # The courier first sets up the subscriptions of each new site.

@@ -61,7 +61,10 @@ async fn crawled_page_answers_with_the_built_in_model() {
     let folder = repository_path().join("tests/models/tiny-bert");
     let settings = [
         ("assistant.model_folder".into(), folder.display().to_string()),
-        ("courier.webhook_allowed_networks".into(), r#"["127.0.0.1"]"#.into()),
+        (
+            "courier.private_endpoints".into(),
+            r#"[{host="127.0.0.1",port=0,purposes=["models","webhooks","websites"]}]"#.into(),
+        ),
     ];
     let arguments: Vec<&str> = CLUSTER_ARGUMENTS.split(' ').collect();
     let cluster = TestCluster::start_with_settings(&arguments, &settings).await;

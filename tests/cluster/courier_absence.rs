@@ -12,8 +12,10 @@ const COURIERS: [&str; 2] = ["courier-1", "courier-2"];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn chats_go_on_without_couriers_which_catch_up_afterwards() {
-    let settings =
-        [("courier.webhook_allowed_networks", r#"["127.0.0.1"]"#), ("courier.check_secs", "5")];
+    let settings = [
+        ("courier.private_endpoints", r#"[{host="127.0.0.1",port=0,purposes=["webhooks"]}]"#),
+        ("courier.check_secs", "5"),
+    ];
     let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned()));
     let arguments: Vec<&str> = CLUSTER_ARGUMENTS.split(' ').collect();
     let cluster = TestCluster::start_with_settings(&arguments, &settings).await;

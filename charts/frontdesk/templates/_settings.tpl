@@ -39,6 +39,8 @@ cluster:
     cert: /tls/internal/tls.crt
     key: /tls/internal/tls.key
     ca: /tls/internal/ca.crt
+  {{- else }}
+  allow_without_tls: true
   {{- end }}
 gateway:
   listen: {{ printf "%s:%d" (ternary "[::]" $any (hasSuffix "DualStack" .Values.gateway.service.ipFamilyPolicy)) (int .Values.ports.clients) | quote }}
@@ -148,7 +150,9 @@ client_key: /tls/{{ index . 0 }}/tls.key
 {{- if include "frontdesk.usesFiles" $role }}{{ $_ := set $sections "attachments" $all.attachments }}{{ end -}}
 {{- /* Limits for email are among the settings of the gateways. */ -}}
 {{- if eq $role "courier" }}{{ $_ := set $sections "gateway" (pick $root.Values.settings.gateway "limits" "attachment_max_bytes") }}{{ end -}}
-{{- if eq $role "assistant" }}{{ $_ := set $sections "courier" (pick $root.Values.settings.courier "webhook_allowed_networks" "webhook_proxy_url") }}{{ end -}}
+{{- /* The courier checks the grants of domains for each email. */ -}}
+{{- if eq $role "courier" }}{{ $_ := set $sections "desk" (pick $root.Values.settings.desk "domain_grants") }}{{ end -}}
+{{- if eq $role "assistant" }}{{ $_ := set $sections "courier" (pick $root.Values.settings.courier "private_endpoints" "webhook_proxy_url") }}{{ end -}}
 data = {{ ternary (include "frontdesk.singleFolder" $root) "/data" (eq $role "single") | quote }}
 {{- range $section := keys $sections | sortAlpha }}
 {{- $settings := index $sections $section }}

@@ -4,8 +4,8 @@
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::models::{ChatPrompt, ModelAccess};
 use frontdesk_desk_rpc::model_calls::requests::{read_model_answer, start_model_request};
-use frontdesk_runtime::outbound::OutboundClient;
 use frontdesk_runtime::outbound::OutboundError::{self, Status, StatusWithReason, UnusableAnswer};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundPurpose};
 use hashlink::LruCache;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -100,7 +100,8 @@ impl ChatClient {
         let model = format!("{} {}", access.url, access.model);
         let known = self.dialects.lock().get(site).filter(|one| one.0 == model).map(|one| one.1);
 
-        let mut call = ChatCall { client: &self.client, access, prompt, tokens };
+        let client = self.client.for_site(site, OutboundPurpose::Models);
+        let mut call = ChatCall { client: &client, access, prompt, tokens };
         let answer = call.try_dialects(known.unwrap_or_default());
         let answer = tokio::time::timeout(Duration::from_millis(prompt.timeout_ms), answer).await;
         let (text, dialect) = answer.map_err(|_| OutboundError::TimedOut)??;
@@ -187,10 +188,10 @@ mod tests {
     use frontdesk_desk_core::assistant::ModelTurn;
     use frontdesk_desk_fakes::ScriptedModel;
     use frontdesk_fakes::demo_site;
-    use frontdesk_runtime::outbound::NetworkRange;
+    use frontdesk_runtime::outbound::PrivateEndpoint;
 
     fn start_client() -> ChatClient {
-        ChatClient::new(OutboundClient::new(NetworkRange::loopback_ranges(), None).unwrap())
+        ChatClient::new(OutboundClient::new(PrivateEndpoint::all_of_this_machine(), None).unwrap())
     }
 
     async fn ask_step(chat: &ChatClient, access: &ModelAccess) -> Result<String, OutboundError> {

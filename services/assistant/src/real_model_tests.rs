@@ -8,7 +8,7 @@ use frontdesk_desk_core::models::{ChatPrompt, ModelEndpoint};
 use frontdesk_desk_fakes::FakeDesk;
 use frontdesk_desk_rpc::assistant::Assistant as _;
 use frontdesk_fakes::demo_site;
-use frontdesk_runtime::outbound::{NetworkRange, OutboundClient};
+use frontdesk_runtime::outbound::{OutboundClient, PrivateEndpoint};
 use std::sync::Arc;
 
 /// Its site has only English examples.
@@ -22,7 +22,7 @@ fn start_assistant() -> AssistantService {
     desk.change_config(|config| config.models.embeddings = endpoint("EMBEDDINGS_URL"));
     let english = shop_examples().chunks(4).flat_map(|texts| texts[..2].to_vec()).collect();
     desk.passages.lock().public = english;
-    let client = OutboundClient::new(NetworkRange::loopback_ranges(), None).unwrap();
+    let client = OutboundClient::new(PrivateEndpoint::all_of_this_machine(), None).unwrap();
     AssistantService::new(Arc::new(desk), client)
 }
 

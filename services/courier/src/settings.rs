@@ -1,7 +1,8 @@
 //! The settings of the courier role.
 
 use frontdesk_core::limits::LimitSettings;
-use frontdesk_runtime::outbound::{NetworkRange, OutboundClient};
+use frontdesk_desk_core::site::domain_grants::DomainGrant;
+use frontdesk_runtime::outbound::{OutboundClient, PrivateEndpoint};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::num::NonZeroU8;
@@ -52,12 +53,15 @@ pub struct CourierSettings {
     /// A copy of `gateway.attachment_max_bytes`, for incoming email.
     #[serde(skip)]
     pub attachment_max_bytes: usize,
+    /// A copy of `desk.domain_grants`, for the mail servers above.
+    #[serde(skip)]
+    pub domain_grants: Vec<DomainGrant>,
     /// Set only by `frontdesk dev`, which learns its own address after the courier has started.
     #[serde(skip)]
     pub dev_url: Option<Arc<OnceLock<String>>>,
-    /// Networks that webhooks, pushes and the mailboxes of sites may reach although they are not
-    /// public. If it is absent, `dev` allows this machine and a cluster allows none.
-    pub webhook_allowed_networks: Option<Vec<NetworkRange>>,
+    /// Servers that sites may reach although they are not public, such as a local model. If it is
+    /// absent, `frontdesk dev` opens this machine, and every other command opens nothing.
+    pub private_endpoints: Option<Vec<PrivateEndpoint>>,
     /// An HTTP proxy for all addresses that sites choose, instead of `HTTPS_PROXY`. It must reject
     /// names that have private addresses.
     pub webhook_proxy_url: Option<String>,
@@ -74,8 +78,8 @@ impl CourierSettings {
     }
 
     pub fn build_outbound_client(&self) -> Result<OutboundClient, CourierStartError> {
-        let networks = self.webhook_allowed_networks.clone().unwrap_or_default();
-        OutboundClient::new(networks, self.webhook_proxy_url.as_deref())
+        let endpoints = self.private_endpoints.clone().unwrap_or_default();
+        OutboundClient::new(endpoints, self.webhook_proxy_url.as_deref())
             .map_err(|error| CourierStartError::InvalidSetting(error.to_string()))
     }
 }
@@ -97,8 +101,9 @@ impl Default for CourierSettings {
             channel_file_max_bytes: 100 * 1024 * 1024,
             limits: LimitSettings::default(),
             attachment_max_bytes: frontdesk_desk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES,
+            domain_grants: Vec::new(),
             dev_url: None,
-            webhook_allowed_networks: None,
+            private_endpoints: None,
             webhook_proxy_url: None,
         }
     }

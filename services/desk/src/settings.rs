@@ -1,6 +1,7 @@
 //! The settings of the desk.
 
 use frontdesk_core::ids::SiteId;
+use frontdesk_desk_core::site::domain_grants::DomainGrant;
 use frontdesk_desk_store::erasure_log::ErasureLogSettings;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -19,9 +20,9 @@ pub struct DeskSettings {
     pub password_cost: PasswordCost,
     /// The first site and its administrator. These settings have no effect once they exist.
     pub setup: SetupSettings,
-    /// Domains in which several sites may send and receive through the operator's mail servers. Any
-    /// other domain belongs to the first site that uses it.
-    pub shared_email_domains: Vec<String>,
+    /// The domains in which each site may use the operator's mail servers, or have its help centre.
+    /// An installation with one site needs none.
+    pub domain_grants: Vec<DomainGrant>,
     /// The TURN server that carries calls. Without one, calls work only inside one network.
     pub relay: RelaySettings,
     /// Keeps the ids of erased data outside the database, so that erasures outlast a restore. The
@@ -38,7 +39,7 @@ impl Default for DeskSettings {
             max_waiting_sign_ins: 64,
             password_cost: PasswordCost::default(),
             setup: SetupSettings::default(),
-            shared_email_domains: Vec::new(),
+            domain_grants: Vec::new(),
             relay: RelaySettings::default(),
             erasure_log: ErasureLogSettings::default(),
             retention_check_secs: 3_600,

@@ -57,7 +57,7 @@ impl StandaloneDesk {
         let documents = Arc::new(SiteDocuments::new(
             records.clone(),
             passwords.clone(),
-            settings.shared_email_domains.clone(),
+            settings.domain_grants.clone(),
         ));
         let accounts =
             Arc::new(Accounts::new(records.clone(), passwords.clone(), documents.clone()));

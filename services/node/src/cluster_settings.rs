@@ -46,6 +46,9 @@ pub(crate) struct ClusterSettingsSection {
     /// internal port has full access.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) tls: Option<TlsFiles>,
+    /// Lets a process start without `tls` although other machines can reach `listen`. Set it only
+    /// if something else, such as a service mesh, keeps everybody else away from that port.
+    pub(crate) allow_without_tls: bool,
 }
 
 impl Default for ClusterSettingsSection {
@@ -60,11 +63,27 @@ impl Default for ClusterSettingsSection {
             drain_seconds: 15,
             node_ttl_seconds: 3,
             tls: None,
+            allow_without_tls: false,
         }
     }
 }
 
 impl ClusterSettingsSection {
+    /// The internal port has no other check than its certificates. A private address is not enough,
+    /// because every machine of that network could then read the data of all sites.
+    pub(crate) fn check_port_is_protected(&self) -> Result<(), String> {
+        let is_local = self.listen.ip().to_canonical().is_loopback();
+        if is_local || self.tls.is_some() || self.allow_without_tls {
+            return Ok(());
+        }
+        Err(format!(
+            "anybody who reaches the internal port {} would have full access: set cluster.tls \
+             (`frontdesk cluster certificates` creates the files), or set \
+             cluster.allow_without_tls = true if something else protects the port",
+            self.listen
+        ))
+    }
+
     /// The address that other processes use. `listen_address` is the listener's actual address.
     pub(crate) fn advertised_address(&self, listen_address: SocketAddr) -> Arc<str> {
         if !self.advertise.is_empty() {
@@ -94,4 +113,25 @@ pub(crate) fn load_cluster_tls(
         return Err(TlsError::NoAuthority);
     }
     TlsIdentity::load_certificates(files).map(Some)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reachable_internal_port_needs_tls_or_an_explicit_setting() {
+        let is_accepted = |listen: &str, rest: &str| {
+            let text = format!("listen = '{listen}:7100'\n{rest}");
+            let section: ClusterSettingsSection = toml::from_str(&text).unwrap();
+            section.check_port_is_protected().is_ok()
+        };
+
+        assert!(is_accepted("127.0.0.2", "") && is_accepted("[::1]", ""));
+        for listen in ["0.0.0.0", "[::]", "10.0.0.1", "203.0.113.7"] {
+            assert!(!is_accepted(listen, ""), "{listen}");
+            assert!(is_accepted(listen, "allow_without_tls = true"), "{listen}");
+            assert!(is_accepted(listen, "tls = { cert = 'c', key = 'k', ca = 'a' }"), "{listen}");
+        }
+    }
 }

@@ -197,6 +197,7 @@ pub(crate) fn load_settings_over(
 
     settings.given_keys = list_given_keys(args, &env)?;
     settings.courier.limits = settings.gateway.limits.clone();
+    settings.courier.domain_grants.clone_from(&settings.desk.domain_grants);
     settings.courier.attachment_max_bytes = settings.gateway.attachment_max_bytes;
     if let Some(listen) = args.listen {
         settings.gateway.listen = listen;

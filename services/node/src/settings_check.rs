@@ -13,6 +13,7 @@ pub(crate) fn check_cluster_settings(args: &SettingsArgs) -> Result<(), Box<dyn 
     let settings = load_settings(args)?.for_mode(ServerMode::Cluster)?;
     frontdesk_telemetry::init_logs(&settings.log)?;
     check_trace_export(&settings.telemetry.traces)?;
+    settings.cluster.check_port_is_protected()?;
     settings.courier.check_public_url()?;
     if let Some(oidc) = &settings.gateway.oidc {
         oidc.validate().map_err(|error| format!("gateway.oidc: {error}"))?;

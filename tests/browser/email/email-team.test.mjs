@@ -35,7 +35,7 @@ before(async () => {
   folder = await mkdtemp(`${tmpdir()}/frontdesk-email-`);
   const settings = `${folder}/frontdesk.toml`;
   // Unlike those of a real team, these mail servers have no public address.
-  await writeFile(settings, 'courier.webhook_allowed_networks = ["127.0.0.0/8"]');
+  await writeFile(settings, 'courier.private_endpoints = [{host="127.0.0.0/8",port=0,purposes=["mailboxes"]}]');
   const command = ["serve", "--config", settings, "--domain", "desk.shop.example", "--behind-proxy"];
   server = await spawnFrontdesk(`${folder}/data`, "127.0.0.1:0", command, []);
   const origin = `http://${server.ready.listen}`;

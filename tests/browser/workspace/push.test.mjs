@@ -15,7 +15,7 @@ let frontdesk, service, firefox, phone, visitor, chat;
 
 before(async () => {
   frontdesk = await startFrontdesk({
-    settings: 'courier.webhook_allowed_networks = ["127.0.0.1/32"]',
+    settings: 'courier.private_endpoints = [{host="127.0.0.1",port=0,purposes=["pushes"]}]',
   });
   await frontdesk.apply("queues: [{ name: general }]");
   service = await startPushService();

@@ -80,7 +80,10 @@ async fn whole_chat_stays_within_its_budgets() {
 impl QuietDesk {
     async fn start() -> Self {
         let settings = [
-            ("courier.webhook_allowed_networks".into(), r#"["127.0.0.1"]"#.into()),
+            (
+                "courier.private_endpoints".into(),
+                r#"[{host="127.0.0.1",port=0,purposes=["webhooks","models"]}]"#.into(),
+            ),
             // Otherwise the lists would take the chat's messages once for each minute that it lasts.
             ("courier.check_secs".into(), "3600".into()),
         ];

@@ -22,7 +22,9 @@ ENVIRONMENT = {name: text for name, text in os.environ.items() if "FRONTDESK_" n
     "FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB": "64",
     "FRONTDESK_GATEWAY__ATTACHMENT_MAX_BYTES": str(MAX_UPLOAD_BYTES),
     "FRONTDESK_COURIER__CHANNEL_FILE_MAX_BYTES": str(MAX_FILE_BYTES),
-    "FRONTDESK_COURIER__WEBHOOK_ALLOWED_NETWORKS": '["127.0.0.1"]',
+    "FRONTDESK_COURIER__PRIVATE_ENDPOINTS": (
+        '[{host="127.0.0.1",port=0,purposes=["channels","webhooks","models","websites","imports","pushes"]}]'
+    ),
     # Requests arrive at another address, as they do behind a proxy.
     "FRONTDESK_COURIER__PUBLIC_URL": "https://desk.shop.example",
 }

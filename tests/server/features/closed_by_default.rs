@@ -50,6 +50,19 @@ async fn cluster_process_without_tls_warns_at_its_start() {
 }
 
 #[test]
+fn cluster_process_without_tls_does_not_start_on_a_reachable_port() {
+    let mut command = Command::new(frontdesk_binary_path());
+    // No machine has this address, so a process that skips the check ends with another error.
+    command.args(["routing", "--name", "routing-1", "--internal-listen", "203.0.113.7:7100"]);
+    command.env("FRONTDESK_CLUSTER__VOTERS", r#"[{id=1,name="p",address="127.0.0.1:1"}]"#);
+
+    let output = command.output().expect("cannot run the binary");
+
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && error.contains("cluster.allow_without_tls"), "{error}");
+}
+
+#[test]
 fn secrets_in_wrong_places_are_not_printed() {
     let login = format!("x://u:{SECRET}@h");
     let pem = format!("BEGIN PRIVATE KEY {SECRET}");

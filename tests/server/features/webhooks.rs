@@ -296,7 +296,7 @@ async fn dead_receiver_causes_no_storm_and_loses_nothing() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn operator_can_close_this_machine_to_webhooks() {
-    let options = ServerOptions::default().with_setting("courier.webhook_allowed_networks", "[]");
+    let options = ServerOptions::default().with_setting("courier.private_endpoints", "[]");
     let site = WebhookSite::start(options).await;
     let result = site.supervisor.call(TestWebhookRequest { name: "crm".into() }).await;
     assert!(result.error.starts_with("the address is not public"));

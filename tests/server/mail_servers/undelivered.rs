@@ -29,6 +29,26 @@ async fn reply_waits_for_a_sender_address() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn reply_waits_while_its_domain_is_not_granted() {
+    let mail_server = MailServer::start().await;
+    // The demo site begins with an address at demo.example, as if that grant had been withdrawn.
+    let server = ServerOptions::default()
+        .with_setting("courier.smtp_url", mail_server.smtp_url())
+        .with_setting("desk.domain_grants", r#"[{site="demo",domain="other.example"}]"#)
+        .start_server()
+        .await;
+    let supervisor = Supervisor::sign_in(&server).await;
+    let question = compose_email(ADA, "1@x", "", "Where is my order?");
+    let id = EmailPoster::new(&server).expect_outcome("started", &question).await;
+
+    let reply = json!({ "conversationId": id, "text": "Monday" });
+    supervisor.caller.call_json("CreateMessage", reply).await;
+
+    supervisor.wait_for_line(&id, "delayed: deferred").await;
+    wait_for_health(&supervisor.caller, "mail_server", "broken").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn policy_bounces_of_three_customers_show_in_health() {
     let mail_server = MailServer::start().await;
     let options = ServerOptions::default().with_setting("courier.smtp_url", mail_server.smtp_url());

@@ -57,6 +57,7 @@ impl PermissionFixture {
         let server = ServerOptions::default()
             .expect_log_event("assistant.built_in_model_failed")
             .with_data_folder(&data_folder)
+            .with_setting("desk.domain_grants", r#"[{site="first",domain="first.example"}]"#)
             .start_server()
             .await;
         let [first_site, second_site] = site_keys.map(|(site, site_key)| TestGateway {

@@ -53,7 +53,7 @@ def test_openid_and_s3_use_the_proxy(proxy, tmp_path):
 
 def test_webhooks_use_the_proxy_only_for_public_https(proxy, frontdesk):
     frontdesk.kill()
-    frontdesk.start(FRONTDESK_COURIER__WEBHOOK_ALLOWED_NETWORKS="[]", **proxy.variables)
+    frontdesk.start(FRONTDESK_COURIER__PRIVATE_ENDPOINTS="[]", **proxy.variables)
 
     for url in [
         "https://crm.invalid",

@@ -112,8 +112,10 @@ async fn assert_each_is_counted_once(supervisor: &TestCaller, count: usize) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn killed_courier_delivers_every_event_in_order() {
-    let settings =
-        [("courier.webhook_allowed_networks", r#"["127.0.0.1"]"#), ("courier.check_secs", "1")];
+    let settings = [
+        ("courier.private_endpoints", r#"[{host="127.0.0.1",port=0,purposes=["webhooks"]}]"#),
+        ("courier.check_secs", "1"),
+    ];
     let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned()));
     let arguments: Vec<&str> = CLUSTER_ARGUMENTS.split(' ').chain(["--couriers", "1"]).collect();
     let cluster = TestCluster::start_with_settings(&arguments, &settings).await;

@@ -31,7 +31,10 @@ async fn team_merges_splits_forwards_and_schedules_across_a_crash() {
     mail.offer_login_and_reject_plus_senders().await;
     let settings = [
         ("courier.public_url".into(), "https://desk.example".into()),
-        ("courier.webhook_allowed_networks".into(), r#"["127.0.0.0/8"]"#.into()),
+        (
+            "courier.private_endpoints".into(),
+            r#"[{host="127.0.0.0/8",port=0,purposes=["mailboxes"]}]"#.into(),
+        ),
     ];
     let cluster = TestCluster::start_with_settings(&["--couriers", "1"], &settings).await;
     let cluster = cluster.allow_fault_warnings().expect_log_event("desk.file_sweep_failed");

@@ -19,12 +19,13 @@ use tokio::net::TcpListener;
 
 const BILLING: &str = "billing@demo.example";
 
-fn allowing_networks(networks: &str) -> ServerOptions {
-    ServerOptions::default().with_setting("courier.webhook_allowed_networks", networks)
+fn allowing_mailboxes_at(host: &str) -> ServerOptions {
+    let endpoints = format!(r#"[{{host="{host}",port=0,purposes=["mailboxes"]}}]"#);
+    ServerOptions::default().with_setting("courier.private_endpoints", endpoints)
 }
 
 pub(super) fn local_options() -> ServerOptions {
-    allowing_networks(r#"["127.0.0.0/8"]"#)
+    allowing_mailboxes_at("127.0.0.0/8")
 }
 
 pub(super) async fn start_strict_mail_server() -> MailServer {
@@ -102,8 +103,7 @@ async fn reply_leaves_from_its_mailbox_and_threads_without_plus_addresses() {
 #[tokio::test(flavor = "multi_thread")]
 async fn rejected_connection_names_its_field_and_saves_nothing() {
     let mail_server = start_strict_mail_server().await;
-    let networks = format!(r#"["{}/32"]"#, mail_server.ip_address());
-    let server = allowing_networks(&networks).start_server().await;
+    let server = allowing_mailboxes_at(&mail_server.ip_address().to_string()).start_server().await;
     let caller = server.supervisor().await;
     let before = caller.call_json("ListMailboxes", json!({})).await;
 

@@ -82,7 +82,7 @@ before(async () => {
   const courier = `[courier]
     public_url = "${baseUrl}"
     smtp_url = "smtp://${mail.host}:${SMTP_PORT}"
-    webhook_allowed_networks = ["127.0.0.0/8"]
+    private_endpoints = [{ host = "127.0.0.0/8", port = 0, purposes = ["webhooks", "mailboxes", "channels"] }]
     check_secs = 2`;
   cluster = await prepareCluster(mail.host, courier);
   data = `${cluster.folder}/one machine`;

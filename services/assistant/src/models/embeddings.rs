@@ -88,10 +88,11 @@ impl Models {
         texts: &[String],
     ) -> Result<Vec<Vec<f32>>, ApiError> {
         let job = ModelJob::Embeddings;
+        let client = self.client_of_site(site);
         let mut vectors = Vec::new();
         for texts in texts.chunks(TEXTS_IN_A_REQUEST) {
             let access = self.desk.reserve_model_call(site, job, caller, SystemClock.now()).await?;
-            let call = request_embeddings(&self.client, &access, texts);
+            let call = request_embeddings(&client, &access, texts);
             vectors.extend(self.call_and_report(site, job, call).await?);
         }
         Ok(vectors)
@@ -147,7 +148,7 @@ mod tests {
     #[tokio::test]
     async fn embeddings_are_normalized_and_need_an_allowed_address() {
         let endpoint = ScriptedModel::start().await;
-        let client = OutboundClient::new(vec!["127.0.0.0/8".parse().unwrap()], None).unwrap();
+        let client = OutboundClient::new(Vec::new(), None).unwrap().for_operator();
         let access = endpoint.access("words");
         let texts = ["a b".into(), "c".into()];
         let vectors = request_embeddings(&client, &access, &texts).await.unwrap();

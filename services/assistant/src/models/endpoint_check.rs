@@ -35,8 +35,8 @@ impl Models {
                     .await?;
                 let silence = [WAV_HEADER, &[0; 64_000]].concat();
                 let timeout = Duration::from_secs(25);
-                let call =
-                    request_transcription(&self.client, &access, "audio/wav", &silence, timeout);
+                let client = self.client_of_site(site);
+                let call = request_transcription(&client, &access, "audio/wav", &silence, timeout);
                 self.call_and_report(site, job, call).await.map(drop)
             }
         }

@@ -16,7 +16,7 @@ use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_desk_rpc::model_calls::metrics::measure_model_call;
 use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
-use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError, OutboundPurpose};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -52,6 +52,10 @@ impl Models {
         let count = self.desk.count_model_usage(site, usage);
         let _calls_stay_limited = with_deadline(REPORT_DEADLINE, "desk", count).await;
         Ok(ChatAnswer { text: text?, usage })
+    }
+
+    fn client_of_site(&self, site: &SiteId) -> OutboundClient {
+        self.client.for_site(site, OutboundPurpose::Models)
     }
 
     async fn call_and_report<T>(

@@ -8,7 +8,7 @@ use frontdesk_desk_core::models::ModelEndpoint;
 use frontdesk_desk_fakes::{FakeRoles, ScriptedModel};
 use frontdesk_fakes::demo_site;
 use frontdesk_runtime::clock::SystemClock;
-use frontdesk_runtime::outbound::{NetworkRange, OutboundClient};
+use frontdesk_runtime::outbound::{OutboundClient, PrivateEndpoint};
 
 struct MatchedShop {
     roles: FakeRoles,
@@ -19,7 +19,7 @@ struct MatchedShop {
 impl MatchedShop {
     async fn start() -> Self {
         let roles = FakeRoles::new(Arc::new(SystemClock));
-        let client = OutboundClient::new(NetworkRange::loopback_ranges(), None).unwrap();
+        let client = OutboundClient::new(PrivateEndpoint::all_of_this_machine(), None).unwrap();
         let matchers =
             SiteArticleMatchers::new(roles.desk.clone(), Models::new(roles.desk.clone(), client));
         let shop =

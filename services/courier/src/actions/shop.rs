@@ -55,9 +55,9 @@ pub(super) async fn call_shop(
     };
 
     let url = parse_webhook_url(&webhook.url)?;
-    let request = sender.start_signed_request(webhook, url, key.clone(), &body)?;
+    let request = sender.start_signed_request(site, webhook, url, key.clone(), &body)?;
     let request = request.header("idempotency-key", key).timeout(deadline);
-    Ok(read_outcome(sender.client.fetch_response(request).await?).await?)
+    Ok(read_outcome(sender.client_of_site(site).fetch_response(request).await?).await?)
 }
 
 async fn read_outcome(answer: Response) -> Result<ActionOutcome, OutboundError> {

@@ -20,7 +20,7 @@ use frontdesk_macros::async_impl;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_runtime::outbound::OutboundClient;
+use frontdesk_runtime::outbound::{OutboundClient, OutboundPurpose};
 use futures::future::{join_all, join3, try_join_all};
 use parking_lot::Mutex;
 use std::collections::HashMap;
@@ -71,7 +71,7 @@ impl ChannelEngine {
                 let previous = loaded.1.iter().find(|old| old.config.name == config.name);
                 Some(Arc::new(Channel {
                     context: self.context.clone(),
-                    client: self.client.clone(),
+                    client: self.client.for_site(&site.id, OutboundPurpose::Channels),
                     site: site.clone(),
                     config: config.clone(),
                     adapter: settings::find_adapter(&config.kind)?,

@@ -51,8 +51,8 @@ pub(crate) async fn fetch_card(
             "customer": customer,
         });
         let id = format!("card_{}", Uuid::now_v7());
-        let request = sender.start_signed_request(webhook, url, id, &body)?;
-        sender.read_json_answer(request.timeout(CARD_DEADLINE), MAX_CARD_BYTES).await?
+        let request = sender.start_signed_request(site, webhook, url, id, &body)?;
+        sender.read_json_answer(site, request.timeout(CARD_DEADLINE), MAX_CARD_BYTES).await?
     };
 
     let sections = answer["sections"].as_array().ok_or(OutboundError::UnusableAnswer)?;

@@ -6,7 +6,7 @@ use frontdesk_core::text::cut_to_bytes;
 use frontdesk_desk_core::customer_cards::shopify::SHOPIFY_QUERY_PATH;
 use frontdesk_desk_core::webhooks::{WebhookConfig, parse_webhook_url};
 use frontdesk_runtime::outbound::OutboundError;
-use reqwest::RequestBuilder;
+use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -60,7 +60,8 @@ impl ShopifyShop<'_> {
         let grant =
             json!({ "grant_type": "client_credentials", "client_id": id, "client_secret": secret });
         let request = self.start_request("/admin/oauth/access_token", &grant)?;
-        let answer = self.sender.read_json_answer(request, MAX_TOKEN_ANSWER_BYTES).await?;
+        let answer =
+            self.sender.read_json_answer(self.site, request, MAX_TOKEN_ANSWER_BYTES).await?;
         Ok(answer["access_token"].as_str().ok_or(OutboundError::UnusableAnswer)?.into())
     }
 
@@ -68,7 +69,7 @@ impl ShopifyShop<'_> {
     async fn send_query(&self, token: &str, query: &Value) -> Result<Value, DeliveryError> {
         let request = self.start_request(SHOPIFY_QUERY_PATH, query)?;
         let request = request.header("x-shopify-access-token", token);
-        let answer = self.sender.read_json_answer(request, MAX_ANSWER_BYTES).await?;
+        let answer = self.sender.read_json_answer(self.site, request, MAX_ANSWER_BYTES).await?;
         if answer["errors"].is_null() && answer["data"].is_object() {
             return Ok(answer["data"].clone());
         }
@@ -79,9 +80,7 @@ impl ShopifyShop<'_> {
     fn start_request(&self, path: &str, body: &Value) -> Result<RequestBuilder, DeliveryError> {
         let mut url = parse_webhook_url(&self.webhook.url)?;
         url.set_path(path);
-        Ok(with_json_body(
-            self.sender.start_request(url)?.header("accept", "application/json"),
-            body,
-        ))
+        let request = self.sender.client_of_site(self.site).start_request(Method::POST, url)?;
+        Ok(with_json_body(request.header("accept", "application/json"), body))
     }
 }

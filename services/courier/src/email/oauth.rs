@@ -79,7 +79,7 @@ impl EmailTokens {
 
     pub(super) fn from_settings(settings: &CourierSettings) -> Result<Self, String> {
         let client = settings.build_outbound_client().map_err(|error| error.to_string())?;
-        Self::new(client, settings.email_oauth.clone(), None).map_err(|_| {
+        Self::new(client.for_operator(), settings.email_oauth.clone(), None).map_err(|_| {
             "add a password, or set courier.email_oauth.token_endpoint to https://…".to_owned()
         })
     }

@@ -30,14 +30,14 @@ async fn start_server(head: &str, body: Option<&'static str>) -> String {
 }
 
 fn client_of(url: &str) -> ImportSourceClient {
-    let http = OutboundClient::new(vec!["127.0.0.0/8".parse().unwrap()], None).unwrap();
+    let http = OutboundClient::new(Vec::new(), None).unwrap().for_operator();
     let login = v1::ImportLogin { url: url.into(), ..Default::default() };
     let credential =
         ImportSourceCredential { url: url.into(), header: "key".into(), value: TOKEN.into() };
     ImportSourceClient::new(
         http,
         Default::default(),
-        ImportSourceAccess { login, credentials: vec![credential] },
+        ImportSourceAccess { site: "demo".parse().unwrap(), login, credentials: vec![credential] },
     )
 }
 

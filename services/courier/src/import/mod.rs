@@ -11,6 +11,7 @@ use adapter::{ImportSourceAdapter, ImportSourceResult};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use client::ImportSourceClient;
+use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::import_jobs::{ImportKind, ImportSourceFailure};
 use frontdesk_desk_rpc::import_sources::{
     ImportSourceAccess, ImportSourceFile, ImportSourcePage, ImportSourceRecords, ImportSources,
@@ -18,7 +19,7 @@ use frontdesk_desk_rpc::import_sources::{
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_runtime::outbound::OutboundClient;
+use frontdesk_runtime::outbound::{OutboundClient, OutboundPurpose};
 use rate_limits::ImportSourceHolds;
 use serde_json::Value;
 
@@ -38,7 +39,8 @@ impl ImportSourceService {
     ) -> Result<(&'static dyn ImportSourceAdapter, ImportSourceClient), ApiError> {
         let unknown = || ApiError::invalid_field("login.source", "is unknown");
         let adapter = adapters::find_adapter(access.login.source()).ok_or_else(unknown)?;
-        Ok((adapter, ImportSourceClient::new(self.http.clone(), self.holds.clone(), access)))
+        let http = self.http.for_site(&access.site, OutboundPurpose::Imports);
+        Ok((adapter, ImportSourceClient::new(http, self.holds.clone(), access)))
     }
 }
 
@@ -46,12 +48,20 @@ impl ImportSourceService {
 impl ImportSources for ImportSourceService {
     async fn authorize_at_import_source(
         &self,
+        site: &SiteId,
         login: v1::ImportLogin,
     ) -> Result<ImportSourceResult<ImportSourceAccess>, ApiError> {
-        let (adapter, client) =
-            self.connect(ImportSourceAccess { login, credentials: Vec::new() })?;
+        let (adapter, client) = self.connect(ImportSourceAccess {
+            site: site.clone(),
+            login,
+            credentials: Vec::new(),
+        })?;
         let credentials = adapter.authorize(&client).await;
-        Ok(credentials.map(|credentials| ImportSourceAccess { login: client.login, credentials }))
+        Ok(credentials.map(|credentials| ImportSourceAccess {
+            site: site.clone(),
+            login: client.login,
+            credentials,
+        }))
     }
 
     async fn preview_import_source(

@@ -5,7 +5,7 @@ use super::protocol::{choose_contact, encrypt_push, vapid_authorization};
 use crate::CourierContext;
 use crate::budgets::CourierBudgets;
 use crate::email::outgoing::OutgoingEmailService;
-use crate::signed_requests::{DeliveryError, WebhookSender};
+use crate::signed_requests::{DeliveryError, WebhookSender, send_for_status};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::visitor_ids::derive_visitor_id;
 use std::sync::Arc;
@@ -24,7 +24,9 @@ use frontdesk_desk_rpc::staff_pushes::{StaffAlert, StaffPushes};
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_runtime::outbound::OutboundError::{Status, Unreachable};
+use frontdesk_runtime::outbound::OutboundPurpose;
 use frontdesk_telemetry::metric_catalog;
+use reqwest::Method;
 use std::time::Duration;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -178,7 +180,8 @@ impl PushJob {
         let contact = choose_contact(sender_address, &self.context.settings.public_url);
         let invalid_key = |_| DeliveryError::Encoding("a key is invalid".into());
         let proof = vapid_authorization(&key_pair, &url, &contact, now).map_err(invalid_key)?;
-        let request = (self.sender.start_request(url)?)
+        let client = self.sender.client.for_site(&push.site.id, OutboundPurpose::Pushes);
+        let request = (client.start_request(Method::POST, url)?)
             .header("authorization", proof)
             .header("content-encoding", "aes128gcm")
             .header("content-type", "application/octet-stream")
@@ -186,7 +189,7 @@ impl PushJob {
             .header("topic", push.topic.replace('-', ""))
             .header("urgency", "high")
             .body(encrypt_push(device, &push.payload).map_err(invalid_key)?);
-        self.sender.send_request(request).await
+        send_for_status(&client, request).await
     }
 }
 

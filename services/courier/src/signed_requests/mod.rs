@@ -10,7 +10,7 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::webhooks::{WebhookConfig, WebhookSecrets, parse_webhook_url};
 use frontdesk_desk_store::desk::{DeskDatabase, UnreadableSecret};
 use frontdesk_runtime::clock::Clock;
-use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError, OutboundPurpose};
 use parking_lot::Mutex;
 use reqwest::{Method, RequestBuilder, Response};
 use serde_json::Value;
@@ -83,27 +83,30 @@ impl WebhookSender {
         self.clock.now()
     }
 
-    pub(crate) fn start_request(&self, url: Url) -> Result<RequestBuilder, DeliveryError> {
-        Ok(self.client.start_request(Method::POST, url)?)
+    pub(crate) fn client_of_site(&self, site: &SiteId) -> OutboundClient {
+        self.client.for_site(site, OutboundPurpose::Webhooks)
     }
 
     pub(crate) async fn send(
         &self,
+        site: &SiteId,
         webhook: &WebhookConfig,
         WebhookRequest { id, payload }: WebhookRequest,
     ) -> Result<(), DeliveryError> {
         let url = parse_webhook_url(&webhook.url)?;
-        self.send_request(self.start_signed_request(webhook, url, id, &payload)?).await
+        let request = self.start_signed_request(site, webhook, url, id, &payload)?;
+        send_for_status(&self.client_of_site(site), request).await
     }
 
     pub(crate) fn start_signed_request(
         &self,
+        site: &SiteId,
         webhook: &WebhookConfig,
         url: Url,
         id: String,
         payload: &impl serde::Serialize,
     ) -> Result<RequestBuilder, DeliveryError> {
-        let request = self.start_request(url)?;
+        let request = self.client_of_site(site).start_request(Method::POST, url)?;
         let body =
             serde_json::to_vec(payload).map_err(|e| DeliveryError::Encoding(e.to_string()))?;
         let now = self.now();
@@ -129,25 +132,25 @@ impl WebhookSender {
         Ok(request.body(body))
     }
 
-    pub(crate) async fn send_request(&self, request: RequestBuilder) -> Result<(), DeliveryError> {
-        let answer = self.client.fetch_response(request).await?;
-        let status = answer.status();
-        discard_body(answer).await;
-        if status.is_success() {
-            Ok(())
-        } else {
-            Err(OutboundError::Status(status.as_u16()).into())
-        }
-    }
-
     pub(crate) async fn read_json_answer(
         &self,
+        site: &SiteId,
         request: RequestBuilder,
         max_bytes: usize,
     ) -> Result<Value, DeliveryError> {
-        let answer = self.client.read_answer(request, max_bytes).await?;
+        let answer = self.client_of_site(site).read_answer(request, max_bytes).await?;
         Ok(serde_json::from_slice(&answer).map_err(|_| OutboundError::UnusableAnswer)?)
     }
+}
+
+pub(crate) async fn send_for_status(
+    client: &OutboundClient,
+    request: RequestBuilder,
+) -> Result<(), DeliveryError> {
+    let answer = client.fetch_response(request).await?;
+    let status = answer.status();
+    discard_body(answer).await;
+    if status.is_success() { Ok(()) } else { Err(OutboundError::Status(status.as_u16()).into()) }
 }
 
 pub(crate) fn with_json_body(request: RequestBuilder, body: &Value) -> RequestBuilder {

@@ -19,7 +19,7 @@ use frontdesk_desk_rpc::model_calls::metrics::measure_model_call;
 use frontdesk_desk_rpc::model_calls::speech::request_transcription;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, with_deadline};
-use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError, OutboundPurpose};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -121,7 +121,8 @@ impl VoiceJob {
             .desk
             .reserve_model_call(site, ModelJob::Speech, ModelCaller::Assistant, batch.now)
             .await?;
-        let call = request_transcription(&self.client, &access, &file.media_type, &bytes, DEADLINE);
+        let client = self.client.for_site(site, OutboundPurpose::Models);
+        let call = request_transcription(&client, &access, &file.media_type, &bytes, DEADLINE);
         let answer = measure_model_call(ModelJob::Speech, call).await;
 
         let subject = HealthSubject::of_model(site, ModelJob::Speech);

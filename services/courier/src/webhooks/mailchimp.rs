@@ -4,9 +4,9 @@
 use crate::CourierContext;
 use crate::conversations::{hashed_message_id, record_activity};
 use crate::event_pages::read_events_before;
-use crate::signed_requests::{DeliveryError, WebhookSender, with_json_body};
+use crate::signed_requests::{DeliveryError, WebhookSender, send_for_status, with_json_body};
 use frontdesk_core::conversation::{Activity, ConversationSummary, Event, EventBody};
-use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_desk_core::webhooks::mailing_list::is_agreement_verified;
 use frontdesk_desk_core::webhooks::{WebhookConfig, parse_webhook_url};
 use frontdesk_desk_rpc::api_keys::encode_hex;
@@ -24,6 +24,7 @@ const MAX_GIVEN_CONTACTS: usize = 5;
 pub(super) struct MailchimpAudience<'a> {
     pub(super) context: &'a CourierContext,
     pub(super) sender: &'a WebhookSender,
+    pub(super) site: &'a SiteId,
     pub(super) webhook: &'a WebhookConfig,
 }
 
@@ -31,7 +32,7 @@ impl MailchimpAudience<'_> {
     pub(super) async fn check_access(&self) -> Result<(), DeliveryError> {
         let list = self
             .sender
-            .read_json_answer(self.start_request(Method::GET, "")?, MAX_ANSWER_BYTES)
+            .read_json_answer(self.site, self.start_request(Method::GET, "")?, MAX_ANSWER_BYTES)
             .await?;
         if list["id"].is_string() { Ok(()) } else { Err(OutboundError::UnusableAnswer.into()) }
     }
@@ -98,7 +99,7 @@ impl MailchimpAudience<'_> {
             self.start_request(Method::PUT, &format!("{path}?skip_merge_validation=true"))?;
         let member = self
             .sender
-            .read_json_answer(with_json_body(request, &member), MAX_ANSWER_BYTES)
+            .read_json_answer(self.site, with_json_body(request, &member), MAX_ANSWER_BYTES)
             .await?;
         let state = match member["status"].as_str().ok_or(OutboundError::UnusableAnswer)? {
             "subscribed" => "subscribed",
@@ -111,7 +112,8 @@ impl MailchimpAudience<'_> {
         {
             let tags = json!({ "tags": [{ "name": fired.rule, "status": "active" }] });
             let request = self.start_request(Method::POST, &format!("{path}/tags"))?;
-            self.sender.send_request(with_json_body(request, &tags)).await?;
+            let client = self.sender.client_of_site(self.site);
+            send_for_status(&client, with_json_body(request, &tags)).await?;
         }
         Ok(state)
     }
@@ -119,6 +121,7 @@ impl MailchimpAudience<'_> {
     fn start_request(&self, method: Method, path: &str) -> Result<RequestBuilder, DeliveryError> {
         let url = parse_webhook_url(&format!("{}{path}", self.webhook.url.trim_end_matches('/')))?;
         let api_key = self.sender.read_issued_secret(self.webhook)?;
-        Ok(self.sender.client.start_request(method, url)?.basic_auth("user", Some(api_key)))
+        let request = self.sender.client_of_site(self.site).start_request(method, url)?;
+        Ok(request.basic_auth("user", Some(api_key)))
     }
 }

@@ -123,7 +123,7 @@ impl Webhooks for WebhookService {
         let started_at = Instant::now();
         let result = match webhook.format {
             WebhookFormat::Events => {
-                sender.send(webhook, WebhookRequest::test(site, sender.now())).await
+                sender.send(site, webhook, WebhookRequest::test(site, sender.now())).await
             }
             WebhookFormat::Card | WebhookFormat::Shopify => {
                 let email = Some("nobody@example.com".into());
@@ -131,7 +131,7 @@ impl Webhooks for WebhookService {
                 self.fetch_and_report_card(site, webhook, &customer, "en").await.map(drop)
             }
             WebhookFormat::Mailchimp => {
-                MailchimpAudience { context, sender, webhook }.check_access().await
+                MailchimpAudience { context, sender, site, webhook }.check_access().await
             }
         };
 

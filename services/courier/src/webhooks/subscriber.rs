@@ -98,7 +98,7 @@ impl WebhookSubscriber {
         if batch.summary.erased || !webhook.may_cause_subscription(event) {
             return None;
         }
-        let audience = MailchimpAudience { context, sender, webhook };
+        let audience = MailchimpAudience { context, sender, site: &batch.site.id, webhook };
         Some(audience.subscribe_customer(&batch.summary, event).await)
     }
 
@@ -136,7 +136,7 @@ impl WebhookSubscriber {
             request.payload.customer = Some(customer_record_to_proto(&customer));
         }
         request.payload.conversation = Some(conversation);
-        self.sender.send(&self.webhook, request).await
+        self.sender.send(&batch.site.id, &self.webhook, request).await
     }
 
     async fn find_customer(

@@ -5,7 +5,9 @@ use crate::store::CourierTestStore;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};
 use frontdesk_runtime::clock::SystemClock;
-use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
+use frontdesk_runtime::outbound::{
+    OutboundClient, OutboundError, OutboundPurpose, PrivateEndpoint,
+};
 use std::sync::Arc;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -13,15 +15,22 @@ use tokio::net::{TcpListener, TcpStream};
 const LOOPBACK: &[&str] = &["127.0.0.0/8"];
 
 async fn send_test(url: &str, allowed: &[&str], proxy: Option<&str>) -> Result<(), DeliveryError> {
-    let networks = allowed.iter().map(|range| range.parse().unwrap()).collect();
+    let open_range = |range: &&str| PrivateEndpoint {
+        host: range.parse().unwrap(),
+        port: 0,
+        purposes: vec![OutboundPurpose::Webhooks],
+        site: None,
+    };
+    let endpoints = allowed.iter().map(open_range).collect();
     let store = CourierTestStore::on_sqlite(&[]).await;
-    let client = OutboundClient::new(networks, proxy).unwrap();
+    let client = OutboundClient::new(endpoints, proxy).unwrap();
     let sender = WebhookSender::new(client, (**store).clone(), Arc::new(SystemClock));
     let mut webhook: WebhookConfig =
         serde_json::from_value(serde_json::json!({ "name": "crm", "url": url })).unwrap();
     let key = EncryptedWebhookKey(store.encrypt_secret("webhook crm", b"key"));
     webhook.secrets.rotate(key, Timestamp::ZERO, Timestamp::ZERO);
-    sender.send(&webhook, WebhookRequest::test(&"demo".parse().unwrap(), Timestamp::ZERO)).await
+    let site = "demo".parse().unwrap();
+    sender.send(&site, &webhook, WebhookRequest::test(&site, Timestamp::ZERO)).await
 }
 
 async fn listen() -> (TcpListener, u16) {

@@ -6,12 +6,13 @@ pub(crate) mod markdown;
 #[cfg(test)]
 mod tests;
 
+use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::images::MAX_IMAGE_BYTES;
 use frontdesk_desk_core::websites::{PageOutcome, WebFailure, WebResource, WebResourceKind};
 use frontdesk_desk_rpc::websites::Websites;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
-use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError, OutboundPurpose};
 use frontdesk_runtime::tasks::spawn_blocking;
 use reqwest::{Method, Response};
 use std::sync::Arc;
@@ -34,10 +35,11 @@ pub(crate) struct WebsiteFetcher {
 impl Websites for WebsiteFetcher {
     async fn fetch_web_resource(
         &self,
+        site: &SiteId,
         url: String,
         kind: WebResourceKind,
     ) -> Result<Result<WebResource, WebFailure>, ApiError> {
-        Ok(self.fetch_resource(&url, kind).await)
+        Ok(self.fetch_resource(site, &url, kind).await)
     }
 }
 
@@ -48,14 +50,15 @@ impl WebsiteFetcher {
 
     async fn fetch_resource(
         &self,
+        site: &SiteId,
         address: &str,
         kind: WebResourceKind,
     ) -> Result<WebResource, WebFailure> {
+        let client = self.client.for_site(site, OutboundPurpose::Websites);
         let mut url = Url::parse(address).or(Err(BROKEN))?;
         for _ in 0..=MAX_REDIRECTS {
-            let request =
-                self.client.start_request(Method::GET, url.clone()).map_err(to_web_failure)?;
-            let response = self.client.fetch_response(request).await.map_err(to_web_failure)?;
+            let request = client.start_request(Method::GET, url.clone()).map_err(to_web_failure)?;
+            let response = client.fetch_response(request).await.map_err(to_web_failure)?;
             if response.status().is_success() {
                 return self.read_resource(url, kind, response).await;
             }

@@ -133,7 +133,7 @@ impl SiteDocuments {
         Ok(TakenEmailAddresses::of_other_sites(
             site,
             sites.iter().map(|stored| &stored.value),
-            &self.shared_email_domains,
+            &self.domain_grants,
         ))
     }
 

@@ -5,6 +5,7 @@ use super::document_worker::DocumentWorker;
 use crate::passwords::PasswordChecker;
 use crate::site_records::SiteRecords;
 use derive_more::Deref;
+use frontdesk_desk_core::site::domain_grants::DomainGrant;
 use std::sync::Arc;
 
 /// Applies and exports the documents of all sites.
@@ -14,20 +15,15 @@ pub(crate) struct SiteDocuments {
     desk: Arc<SiteRecords>,
     pub(super) password_checker: Arc<PasswordChecker>,
     pub(super) document_worker: DocumentWorker,
-    pub(super) shared_email_domains: Vec<String>,
+    pub(super) domain_grants: Vec<DomainGrant>,
 }
 
 impl SiteDocuments {
     pub(crate) fn new(
         desk: Arc<SiteRecords>,
         password_checker: Arc<PasswordChecker>,
-        shared_email_domains: Vec<String>,
+        domain_grants: Vec<DomainGrant>,
     ) -> Self {
-        Self {
-            desk,
-            password_checker,
-            document_worker: DocumentWorker::default(),
-            shared_email_domains,
-        }
+        Self { desk, password_checker, document_worker: DocumentWorker::default(), domain_grants }
     }
 }

@@ -1,18 +1,22 @@
-//! Keeps a site away from the addresses of other sites. The operator's mail servers serve all sites,
-//! so no site may use them in the domain of another.
+//! Keeps a site away from the addresses of other sites, and from domains that the operator has not
+//! granted to it. This tells an administrator early. The courier checks the grants for each email.
 
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::site::domain_grants::{DomainGrant, DomainRight};
 use std::collections::HashSet;
 
 #[derive(Debug, Default)]
 pub(in crate::configuration) struct TakenEmailAddresses {
     /// Other sites receive emails or bounces there. Without plus tags.
     addresses: HashSet<EmailAddress>,
-    domains: HashSet<String>,
     /// The site's own addresses that need no server of the operator, such as one at Gmail.
     independent: HashSet<EmailAddress>,
+    grants: Vec<DomainGrant>,
+    has_other_sites: bool,
+    /// The domains in which the site already uses the operator's servers.
+    used_domains: HashSet<String>,
 }
 
 /// The mail servers through which an address sends and receives.
@@ -32,39 +36,38 @@ fn list_addresses(site: &SiteConfig) -> impl Iterator<Item = &EmailAddress> {
     site.email.addresses.iter().map(|incoming| &incoming.address).chain(&site.email.sender_address)
 }
 
-/// DMARC lets a domain's signature cover its subdomains, and the other way round.
-fn are_related(domain: &str, other: &str) -> bool {
-    let is_below =
-        |one: &str, parent: &str| one.strip_suffix(parent).is_some_and(|rest| rest.ends_with('.'));
-    domain == other || is_below(domain, other) || is_below(other, domain)
-}
-
 impl TakenEmailAddresses {
     pub(in crate::configuration) fn of_other_sites<'a>(
         own_site: &SiteId,
         sites: impl Iterator<Item = &'a SiteConfig>,
-        shared_domains: &[String],
+        grants: &[DomainGrant],
     ) -> Self {
         let (own, others): (Vec<_>, Vec<_>) = sites.partition(|site| site.id == *own_site);
-        let mut taken = Self::default();
-        for address in others.into_iter().flat_map(list_addresses) {
-            taken.addresses.insert(address.without_plus_tag());
-            taken.domains.insert(address.domain().to_owned());
-        }
-        for mailbox in own.iter().flat_map(|site| &site.mailboxes) {
-            let servers =
-                MailboxServers::of_endpoints(mailbox.imap.as_ref(), mailbox.smtp.as_ref());
-            taken.set_servers(&mailbox.address, servers);
+        let mut taken = Self {
+            grants: grants.to_vec(),
+            has_other_sites: !others.is_empty(),
+            ..Self::default()
+        };
+        for other in others {
+            // Anybody can connect an address to servers of their own, so that reserves nothing.
+            let claimed = list_addresses(other)
+                .filter(|address| other.may_use_domain(address.domain(), grants));
+            taken.addresses.extend(claimed.map(EmailAddress::without_plus_tag));
         }
 
-        // A site keeps a domain in which it already uses the operator's servers.
-        let served = own
-            .into_iter()
-            .flat_map(list_addresses)
-            .filter(|address| !taken.independent.contains(&address.without_plus_tag()));
-        let mut free = Vec::from_iter(served.map(|address| address.domain().to_owned()));
-        free.extend(shared_domains.iter().map(|domain| domain.to_ascii_lowercase()));
-        taken.domains.retain(|domain| !free.iter().any(|own| are_related(domain, own)));
+        for site in own {
+            for mailbox in &site.mailboxes {
+                let servers =
+                    MailboxServers::of_endpoints(mailbox.imap.as_ref(), mailbox.smtp.as_ref());
+                taken.set_servers(&mailbox.address, servers);
+            }
+            for address in list_addresses(site) {
+                if taken.needs_operator(address, site) {
+                    taken.used_domains.insert(address.domain().to_owned());
+                }
+            }
+            taken.used_domains.extend(site.help_centre.domain.clone());
+        }
         taken
     }
 
@@ -84,9 +87,17 @@ impl TakenEmailAddresses {
     }
 
     /// A mailbox loses its servers when `site` no longer lists it.
-    pub(super) fn has_domain_of(&self, address: &EmailAddress, site: &SiteConfig) -> bool {
+    pub(super) fn needs_operator(&self, address: &EmailAddress, site: &SiteConfig) -> bool {
         let listed = site.email.find_incoming_address(address);
         listed.is_none_or(|listed| !self.independent.contains(&listed.address))
-            && self.domains.iter().any(|taken| are_related(taken, address.domain()))
+    }
+
+    /// Once it has neighbours, the first site keeps its domains, but needs a grant for a new one.
+    pub(super) fn lacks_grant(&self, domain: &str, site: &SiteConfig) -> bool {
+        match site.right_to_domain(domain, &self.grants) {
+            DomainRight::Granted => false,
+            DomainRight::OfFirstSite => self.has_other_sites && !self.used_domains.contains(domain),
+            DomainRight::Denied => true,
+        }
     }
 }

@@ -34,7 +34,8 @@ async fn preview_import(
         previous.map(|job| (job.settings.agents, job.settings.inboxes)).unwrap_or_default();
 
     let courier = &call.courier.import_sources;
-    let access = courier.authorize_at_import_source(login).await?.map_err(blame_login)?;
+    let access =
+        courier.authorize_at_import_source(call.site(), login).await?.map_err(blame_login)?;
     let mut preview = courier.preview_import_source(access).await?.map_err(blame_login)?;
 
     let accounts = call.desk.store.list_accounts(call.site()).await?;
@@ -184,7 +185,7 @@ async fn get_import_report(
 }
 
 fn job_id(call: &ApiCall, login: &v1::ImportLogin) -> Uuid {
-    import_job_id(call.site(), &name_import_source(login))
+    import_job_id(call.site(), &name_import_source(call.site(), login))
 }
 
 async fn load_job(call: &ApiCall, id: &str) -> Result<StoredImport, DeskError> {

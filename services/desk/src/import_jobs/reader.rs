@@ -126,7 +126,8 @@ impl<'a> ImportSourceReader<'a> {
         }
 
         let login = self.claim.job.unseal_login(&self.context.desk.store);
-        let access = await_courier(self.courier.authorize_at_import_source(login)).await?;
+        let site = &self.claim.job.site;
+        let access = await_courier(self.courier.authorize_at_import_source(site, login)).await?;
         *self.access.lock() = Some(access.clone());
         await_courier(request(access)).await
     }

@@ -8,6 +8,7 @@ use crate::task_queue::run_with_lease;
 use crate::test_api::TestApi;
 use crate::tests::operator_author;
 use async_trait::async_trait;
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::import_jobs::{ImportKind, ImportProgress, ImportSourceFailure};
 use frontdesk_desk_rpc::import_sources::{
@@ -32,9 +33,10 @@ struct TwoPageDesk;
 impl ImportSources for TwoPageDesk {
     async fn authorize_at_import_source(
         &self,
+        site: &SiteId,
         login: v1::ImportLogin,
     ) -> Answer<ImportSourceAccess> {
-        Ok(Ok(ImportSourceAccess { login, credentials: Vec::new() }))
+        Ok(Ok(ImportSourceAccess { site: site.clone(), login, credentials: Vec::new() }))
     }
 
     async fn preview_import_source(&self, _: ImportSourceAccess) -> Answer<v1::ImportPreview> {

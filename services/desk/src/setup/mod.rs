@@ -181,7 +181,10 @@ impl SiteSetup {
             return Err(DeskError::Taken("the name of the site"));
         }
 
-        let (site, administrator, colleagues) = plan_new_site(document, administrator, author.at)?;
+        let (mut site, administrator, colleagues) =
+            plan_new_site(document, administrator, author.at)?;
+        let others = self.store.list_site_versions().await?;
+        site.is_further_site = others.iter().any(|(other, _)| !is_load_test_site(other));
         let details = json!({ "administrator": administrator.email });
         let hash = self.password_checker.hash_password(password).await?;
 

@@ -52,7 +52,7 @@ async fn read_website(
         let fetches = visits
             .clone()
             .into_iter()
-            .map(|visit| fetch_resource(deps, visit.url.into(), visit.kind));
+            .map(|visit| fetch_resource(deps, &claim.site, visit.url.into(), visit.kind));
         let answers = join_all(fetches).await;
 
         // A website decides how long this step takes, so it stays off the threads that carry chats.

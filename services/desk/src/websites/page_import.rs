@@ -137,7 +137,9 @@ impl PageImport<'_> {
         let desk = self.articles;
         desk.store.execute(self.claim.lease.guard()).await?;
         tokio::time::sleep(self.delay.to_duration()).await;
-        let copied = match fetch_resource(self.deps, url.into(), WebResourceKind::Picture).await {
+        let fetch =
+            fetch_resource(self.deps, &self.claim.site, url.into(), WebResourceKind::Picture);
+        let copied = match fetch.await {
             Ok(WebResource::Picture(content)) => {
                 match store_uploaded_image(desk, &self.claim.site, content).await {
                     Err(DeskError::InvalidValue(_)) => None,

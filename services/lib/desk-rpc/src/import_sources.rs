@@ -1,6 +1,7 @@
 //! The courier reads another support desk for an import job. Any courier can answer each call.
 
 use crate::base64_bytes::{decode_base64, encode_base64};
+use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::import_jobs::{ImportKind, ImportSourceFailure};
 use frontdesk_proto::v1;
 use frontdesk_rpc::api::courier::any_courier_route;
@@ -24,6 +25,8 @@ pub struct ImportSourceCredential {
 /// It has no `Debug`, because it contains secrets.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct ImportSourceAccess {
+    /// The site that imports. It decides which private endpoints are open.
+    pub site: SiteId,
     pub login: v1::ImportLogin,
     pub credentials: Vec<ImportSourceCredential>,
 }
@@ -60,6 +63,7 @@ role_calls! {
     "frontdesk.internal.v1.ImportSources", ToCluster;
     pub trait ImportSources {
         async fn authorize_at_import_source(
+            &site: SiteId,
             login: v1::ImportLogin,
         ) -> Result<ImportSourceAccess, ImportSourceFailure> => import_source_route();
 

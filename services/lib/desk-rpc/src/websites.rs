@@ -4,6 +4,7 @@ use frontdesk_rpc::api::courier::any_courier_route;
 use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 
+use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::websites::{WebFailure, WebResource, WebResourceKind};
 use std::time::Duration;
 
@@ -14,6 +15,7 @@ role_calls! {
     "frontdesk.internal.v1.Websites", ToCluster;
     pub trait Websites {
         async fn fetch_web_resource(
+            &site: SiteId,
             url: String,
             kind: WebResourceKind,
         ) -> Result<WebResource, WebFailure> => any_courier_route().with_deadline(WEB_FETCH_DEADLINE);

@@ -82,6 +82,7 @@ impl RoleProcess {
                 "no voters are configured: set cluster.voters".into(),
             ));
         }
+        settings.cluster.check_port_is_protected().map_err(ClusterRoleError::Settings)?;
         let identity =
             ProcessIdentity { role: role.to_string(), instance: settings.cluster.name.clone() };
         let server = ServerProcess::start(&settings, &identity, Some(role))?;

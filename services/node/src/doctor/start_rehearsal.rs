@@ -76,6 +76,7 @@ async fn rehearse_settings(
         return rehearse_one_machine(settings);
     }
 
+    settings.cluster.check_port_is_protected()?;
     if includes(ProcessRole::Courier) {
         settings.courier.check_public_url()?;
     }

@@ -12,7 +12,7 @@ use crate::server_mode::ServerMode;
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings};
 use frontdesk_desk_rpc::api_keys::encode_hex;
 use frontdesk_gateway::DemoSettings;
-use frontdesk_runtime::outbound::NetworkRange;
+use frontdesk_runtime::outbound::PrivateEndpoint;
 use std::sync::Arc;
 
 pub(crate) fn load_dev_settings(args: &DevArgs) -> Result<FrontdeskSettings, SettingsError> {
@@ -25,7 +25,7 @@ pub(crate) async fn run_dev(
     args: &DevArgs,
 ) -> Result<(), SingleServerError> {
     let dev_url = settings.courier.dev_url.insert(Arc::default()).clone();
-    settings.courier.webhook_allowed_networks.get_or_insert_with(NetworkRange::loopback_ranges);
+    settings.courier.private_endpoints.get_or_insert_with(PrivateEndpoint::all_of_this_machine);
     settings.gateway.loopback_origins = true;
     let server = SingleServer::start("dev", &settings).await?;
     let desk = &server.roles.desk;

@@ -17,7 +17,10 @@ const SMALL_CLUSTER: &str =
 /// Channels and pushes need these. `frontdesk dev` sets them itself.
 const CLUSTER_COURIER: [(&str, &str); 2] = [
     ("courier.public_url", "https://desk.attack.example"),
-    ("courier.webhook_allowed_networks", r#"["127.0.0.1"]"#),
+    (
+        "courier.private_endpoints",
+        r#"[{host="127.0.0.1",port=0,purposes=["webhooks","channels"]}]"#,
+    ),
 ];
 
 #[derive(Debug, Clone, Copy)]

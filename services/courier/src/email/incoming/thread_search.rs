@@ -151,7 +151,19 @@ impl EmailReceiver {
         let sites_of_threads: Vec<_> = signed_threads.iter().map(|t| &t.summary.site).collect();
         let site = choose_site_by_envelope_first(&sites, email, &sites_of_threads);
         let mailbox = self.mailbox_address.as_ref();
-        Ok(site.or_else(|| choose_mailbox_owner(&sites, &email.recipients, mailbox)).cloned())
+        let site = site.or_else(|| choose_mailbox_owner(&sites, &email.recipients, mailbox));
+
+        // A site still lists an address after the operator has withdrawn the grant for its domain.
+        let grants = &self.context.settings.domain_grants;
+        let is_granted = |site: &SiteConfig| {
+            email.recipients.iter().chain(mailbox).any(|to| {
+                site.email.find_incoming_address(to).is_some()
+                    && site.may_use_domain(to.domain(), grants)
+            })
+        };
+        let Some(site) = site else { return Ok(None) };
+        let may_read = sites.len() == 1 || sites_of_threads.contains(&&site.id) || is_granted(site);
+        Ok(may_read.then(|| site.clone()))
     }
 
     pub(super) async fn list_likely_sites(

@@ -9,7 +9,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::email::mailbox::MailboxConnection;
-use frontdesk_runtime::outbound::OutboundClient;
+use frontdesk_runtime::outbound::{OutboundClient, OutboundPurpose};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -65,6 +65,7 @@ impl SiteMailbox {
         let MailboxSecrets { password, client_secret, refresh_token } =
             MailboxSecrets::decrypt(context, site, connection).ok_or(UNREADABLE_SECRETS)?;
 
+        let client = client.for_site(site, OutboundPurpose::Mailboxes);
         let tokens = connection.oauth.clone().map(|oauth| {
             let settings = EmailOauthSettings {
                 token_endpoint: oauth.token_url,
@@ -79,7 +80,7 @@ impl SiteMailbox {
         Ok(Self {
             site: site.clone(),
             connection: connection.clone(),
-            client: client.clone(),
+            client,
             password,
             tokens: tokens.transpose()?,
         })

@@ -233,6 +233,7 @@ impl Mailer {
 
         match &self.transport {
             EmailTransport::Smtp(server) => {
+                self.check_domain_grant(site, &composed.from).await?;
                 let mut result = server.send_email(message, deadline).await;
                 // Some servers accept no plus-address as sender. A bounce also has the Message-ID.
                 if result.as_ref().is_err_and(SmtpFailure::may_reject_sender)
@@ -250,6 +251,22 @@ impl Mailer {
             }
             EmailTransport::Missing => Err(EmailFailure::ServerAway(NO_SMTP_SERVER.into())),
         }
+    }
+
+    /// The site's settings were checked when they were saved, but the operator may have withdrawn
+    /// the grant since, or the address may have lost its own server. The email then waits.
+    async fn check_domain_grant(
+        &self,
+        site: &SiteConfig,
+        from: &EmailAddress,
+    ) -> Result<(), EmailFailure> {
+        if site.may_use_domain(from.domain(), &self.context.settings.domain_grants) {
+            return Ok(());
+        }
+
+        let words = problem::domain_not_granted(from.domain()).text;
+        self.report_missing_setting(&site.id, &words).await;
+        Err(EmailFailure::Deferred(words))
     }
 
     /// `None` for the operator's server.
@@ -324,7 +341,10 @@ impl Mailer {
             site.email.only_sender_address || self.choose_own_server(site, &from).is_some();
         draft.reply_to = draft.reply_to.take().map(|to| usable_reply_address(site, to));
         let bounces_to = draft.bounces_to.take().or(draft.reply_to.clone());
-        draft.bounces_to = bounces_to.filter(|_| !has_one_sender);
+        // This address becomes the sender of the envelope, so it needs a grant too.
+        let grants = &self.context.settings.domain_grants;
+        draft.bounces_to =
+            bounces_to.filter(|to| !has_one_sender && site.may_use_domain(to.domain(), grants));
 
         let name = listed.and_then(|listed| listed.sender_name.as_ref());
         Ok((from, name.or(site.email.sender_name.as_ref()).unwrap_or(&site.title).clone()))

@@ -43,6 +43,11 @@ pub(super) fn check_across_fields(
     problems
         .for_each("actions", &site.actions, |p, action, _| check_assistant_action(p, action, site));
     problems.within("email", |problems| check_email(problems, site, base.taken_addresses));
+    if let Some(domain) = &site.help_centre.domain
+        && base.taken_addresses.lacks_grant(domain, site)
+    {
+        problems.reject("help_centre.domain", problem::domain_not_granted(domain));
+    }
     for queue in &site.rules.assistant.queues {
         check_queue_exists(problems, "assistant.queues", queue, site);
     }
@@ -82,8 +87,8 @@ fn check_email(problems: &mut Problems, site: &SiteConfig, taken: &TakenEmailAdd
     let check_is_free = |problems: &mut Problems, field: &str, address: &EmailAddress| {
         if taken.has_address(address) {
             problems.reject(field, problem::address_of_other_site(address));
-        } else if taken.has_domain_of(address, site) {
-            problems.reject(field, problem::domain_of_other_site(address.domain()));
+        } else if taken.needs_operator(address, site) && taken.lacks_grant(address.domain(), site) {
+            problems.reject(field, problem::domain_not_granted(address.domain()));
         }
     };
     if let Some(address) = &site.email.sender_address {

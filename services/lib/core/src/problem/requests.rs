@@ -66,7 +66,7 @@ problems! {
     }
     receiver_not_public() {
         receiver_not_public() =
-            "the address is not public, and courier.webhook_allowed_networks does not allow it";
+            "the address is not public, and courier.private_endpoints does not allow it";
     }
     receiver_unreachable(cause) {
         receiver_unreachable(cause) = "cannot reach the receiver: {cause}";

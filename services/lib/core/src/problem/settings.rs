@@ -42,10 +42,10 @@ problems! {
         address_of_other_site(address) =
             "another site already uses {address}, choose another address";
     }
-    domain_of_other_site() {
-        domain_of_other_site(domain) =
-            "another site already uses {domain}; connect the mailbox with its own IMAP and SMTP \
-             servers, or ask the operator to set desk.shared_email_domains";
+    domain_not_granted() {
+        domain_not_granted(domain) =
+            "the operator has not granted {domain} to this site in desk.domain_grants; without \
+             that, a mailbox needs its own IMAP and SMTP servers";
     }
     plus_in_address() {
         plus_in_address() = "an incoming address must not contain +";

@@ -2,6 +2,7 @@
 //! they are, and the roles pass them on.
 
 pub mod agents;
+pub mod domain_grants;
 mod help_centre;
 pub mod history;
 pub mod privacy;
@@ -84,6 +85,10 @@ pub struct SiteConfig {
     /// The time at which each address left `email.addresses`, while an earlier reply may be unsent.
     #[schemars(skip)]
     pub removed_addresses: BTreeMap<String, Timestamp>,
+    /// The operator has created it beside another site, so it needs a grant for every domain.
+    #[schemars(skip)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_further_site: bool,
     /// The name of the site in emails and pages. Stays as it is if absent.
     #[schemars(extend("default" = null))]
     pub title: String,
@@ -167,6 +172,7 @@ impl Default for SiteConfig {
             channels: Vec::new(),
             mailboxes: Vec::new(),
             removed_addresses: BTreeMap::new(),
+            is_further_site: false,
             title: String::new(),
             languages: Vec::new(),
             outdated_translations: BTreeMap::new(),
@@ -216,6 +222,7 @@ impl SiteConfig {
     pub fn inherit_hidden_fields(&mut self, current: &Self, now: Timestamp) {
         (self.id, self.widget_key) = (current.id.clone(), current.widget_key.clone());
         (self.sign_in, self.push_key) = (current.sign_in.clone(), current.push_key.clone());
+        self.is_further_site = current.is_further_site;
         self.models = current.models.clone();
         self.channels = current.channels.clone();
         self.mailboxes = current.mailboxes.clone();

@@ -3,25 +3,29 @@
 
 mod name_lookups;
 mod network_range;
+mod private_endpoints;
 mod proxy_variables;
 mod setup_error;
 pub mod trusted_certificates;
 
 pub use network_range::{InvalidNetworkRange, NetworkRange};
+pub use private_endpoints::{OutboundPurpose, PrivateEndpoint, PrivateHost};
 pub use setup_error::ClientSetupError;
 
 use crate::simulation::simulated_surroundings;
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::public_addresses::is_public_address;
 use futures::future::BoxFuture;
 use name_lookups::NameLookups;
+use parking_lot::Mutex;
 use proxy_variables::{ProxyVariables, parse_proxy_url};
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, Method, Proxy, RequestBuilder, Response};
 use rustls::ClientConfig;
 use rustls::crypto::ring;
-use std::borrow::Borrow;
+use std::collections::HashMap;
 use std::error::Error;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -79,17 +83,25 @@ impl From<reqwest::Error> for OutboundError {
     }
 }
 
+/// The private hosts that are open to one request.
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum OpenHosts {
+    Only(Vec<PrivateHost>),
+    All,
+}
+
 #[derive(Clone)]
 struct AddressFilter {
-    allowed_networks: Arc<[NetworkRange]>,
+    open_hosts: OpenHosts,
     lookups: NameLookups,
     /// From `HTTPS_PROXY`. It may have a private address.
     proxy_host: Option<Arc<str>>,
 }
 
 impl AddressFilter {
-    fn allows(&self, address: IpAddr) -> bool {
-        is_public_address(address) || self.allowed_networks.iter().any(|n| n.contains(address))
+    fn allows(&self, name: &str, address: IpAddr) -> bool {
+        let OpenHosts::Only(hosts) = &self.open_hosts else { return true };
+        is_public_address(address) || hosts.iter().any(|host| host.covers(name, address))
     }
 
     fn is_proxy(&self, name: &str) -> bool {
@@ -98,7 +110,7 @@ impl AddressFilter {
 
     async fn look_up_allowed(&self, host: &str) -> Result<Vec<SocketAddr>, OutboundError> {
         let mut found = self.lookups.look_up(host).await.map_err(OutboundError::Unreachable)?;
-        found.retain(|address| self.allows(address.ip()));
+        found.retain(|address| self.allows(host, address.ip()));
         if found.is_empty() {
             return Err(OutboundError::RejectedAddress);
         }
@@ -107,10 +119,28 @@ impl AddressFilter {
 
     /// An address in the URL never reaches the resolver. `resolve` checks names.
     fn allows_host_of(&self, url: &Url) -> bool {
+        let name = url.host_str().unwrap_or_default();
         match url.host() {
-            Some(Host::Ipv4(address)) => self.allows(address.into()),
-            Some(Host::Ipv6(address)) => self.allows(address.into()),
+            Some(Host::Ipv4(address)) => self.allows(name, address.into()),
+            Some(Host::Ipv6(address)) => self.allows(name, address.into()),
             Some(Host::Domain(_)) | None => true,
+        }
+    }
+
+    /// A proxy resolves the name again, and may get another answer. That server would still need a
+    /// certificate for the name. Behind some proxies, only the proxy can resolve public names.
+    async fn check_name_before_proxy(&self, url: &Url) -> Result<(), OutboundError> {
+        let Some(name) = url.domain().filter(|_| self.proxy_host.is_some()) else {
+            return Ok(());
+        };
+
+        let lookup = self.look_up_allowed(name);
+        let found = tokio::time::timeout(LOOKUP_BEFORE_PROXY_TIMEOUT, lookup).await;
+        match found.unwrap_or(Err(OutboundError::TimedOut)) {
+            Err(OutboundError::RejectedAddress) => Err(OutboundError::RejectedAddress),
+            // `resolve` does not check this name.
+            Err(error) if self.is_proxy(name) => Err(error),
+            _ => Ok(()),
         }
     }
 }
@@ -135,28 +165,75 @@ impl Resolve for AddressFilter {
 pub fn client_builder(ca_file: Option<&Path>) -> Result<ClientBuilder, ClientSetupError> {
     let variables = ProxyVariables::from_environment()?;
     let proxies = [variables.https_proxy(), variables.http_proxy()].into_iter().flatten();
-    Ok(proxies.fold(direct_client_builder(ca_file)?, ClientBuilder::proxy))
+    Ok(proxies.fold(direct_client_builder(build_tls_config(ca_file)?), ClientBuilder::proxy))
 }
 
-#[expect(clippy::disallowed_methods, reason = "only this function builds HTTP clients")]
-fn direct_client_builder(ca_file: Option<&Path>) -> Result<ClientBuilder, CertificateFileError> {
-    let tls = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+fn build_tls_config(ca_file: Option<&Path>) -> Result<ClientConfig, CertificateFileError> {
+    Ok(ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()
         .expect("ring supports the default versions of TLS")
         .with_root_certificates(load_trusted_roots(ca_file)?)
-        .with_no_client_auth();
+        .with_no_client_auth())
+}
 
+#[expect(clippy::disallowed_methods, reason = "only this function builds HTTP clients")]
+fn direct_client_builder(tls: ClientConfig) -> ClientBuilder {
     let builder = Client::builder().tls_backend_preconfigured(tls);
-    Ok(builder.user_agent("Frontdesk").redirect(Policy::none()).no_proxy())
+    builder.user_agent("Frontdesk").redirect(Policy::none()).no_proxy()
+}
+
+/// Without `dyn`, the compiler checks reqwest's deep types for `Send` again in each caller.
+type HttpClientSource = Arc<dyn Fn(&AddressFilter) -> reqwest::Result<Client> + Send + Sync>;
+
+/// A filter is asked only when a connection opens, so each set of open hosts gets its own pool.
+/// Otherwise a crawl could reuse the connection to a model. The settings bound the number of sets.
+fn pool_by_open_hosts(
+    proxy: Option<Proxy>,
+    checks_names: bool,
+    tls: ClientConfig,
+) -> HttpClientSource {
+    let clients: Mutex<HashMap<OpenHosts, Client>> = Mutex::default();
+    Arc::new(move |filter: &AddressFilter| -> reqwest::Result<Client> {
+        let mut clients = clients.lock();
+        if let Some(client) = clients.get(&filter.open_hosts) {
+            return Ok(client.clone());
+        }
+
+        let mut builder = direct_client_builder(tls.clone())
+            .timeout(REQUEST_TIMEOUT)
+            // The library divides this among the addresses of a name.
+            .connect_timeout(REQUEST_TIMEOUT)
+            .pool_idle_timeout(IDLE_TIMEOUT)
+            .pool_max_idle_per_host(MAX_IDLE_CONNECTIONS_PER_HOST);
+        if checks_names {
+            builder = builder.dns_resolver(Arc::new(filter.clone()));
+        }
+        if let Some(proxy) = &proxy {
+            builder = builder.proxy(proxy.clone());
+        }
+
+        let client = builder.build()?;
+        clients.insert(filter.open_hosts.clone(), client.clone());
+        Ok(client)
+    })
+}
+
+/// The one who has chosen the address of a request.
+#[derive(Clone)]
+enum AddressChooser {
+    Unknown,
+    Site(SiteId, OutboundPurpose),
+    Operator,
 }
 
 /// For addresses that a site has chosen, such as its webhooks and models. It connects only to public
-/// addresses and to the networks that the operator allows.
+/// addresses, until [`Self::for_site`] adds the operator's private endpoints for one purpose.
 #[derive(Clone)]
 pub struct OutboundClient {
-    /// Without `dyn`, the compiler checks reqwest's deep types for `Send` again in each caller.
-    client: Arc<dyn Borrow<Client> + Send + Sync>,
-    filter: AddressFilter,
+    http_client_for: HttpClientSource,
+    public_filter: AddressFilter,
+    private_endpoints: Arc<[PrivateEndpoint]>,
+    chooser: AddressChooser,
 }
 
 impl OutboundClient {
@@ -164,44 +241,66 @@ impl OutboundClient {
     /// Without it, `HTTPS_PROXY` applies. `HTTP_PROXY` never does: no certificate would show that
     /// the proxy has reached the server whose address was checked.
     pub fn new(
-        allowed_networks: Vec<NetworkRange>,
+        private_endpoints: Vec<PrivateEndpoint>,
         proxy_url: Option<&str>,
     ) -> Result<Self, ClientSetupError> {
-        let mut filter = AddressFilter {
-            allowed_networks: allowed_networks.into(),
+        let mut public_filter = AddressFilter {
+            open_hosts: OpenHosts::Only(Vec::new()),
             lookups: NameLookups::default(),
             proxy_host: None,
         };
-        let mut builder = direct_client_builder(None)?
-            .timeout(REQUEST_TIMEOUT)
-            // The library divides this among the addresses of a name.
-            .connect_timeout(REQUEST_TIMEOUT)
-            .pool_idle_timeout(IDLE_TIMEOUT)
-            .pool_max_idle_per_host(MAX_IDLE_CONNECTIONS_PER_HOST);
-
-        if let Some(url) = proxy_url {
-            builder =
-                builder.proxy(Proxy::all(parse_proxy_url("courier.webhook_proxy_url", url)?)?);
+        let proxy = if let Some(url) = proxy_url {
+            Some(Proxy::all(parse_proxy_url("courier.webhook_proxy_url", url)?)?)
         } else {
             let variables = ProxyVariables::from_environment()?;
-            filter.proxy_host = variables.https_proxy_host().map(Arc::from);
-            builder = builder.dns_resolver(Arc::new(filter.clone()));
-            if let Some(proxy) = variables.https_proxy() {
-                builder = builder.proxy(proxy);
-            }
-        }
-        Ok(Self { client: Arc::new(builder.build()?), filter })
+            public_filter.proxy_host = variables.https_proxy_host().map(Arc::from);
+            variables.https_proxy()
+        };
+
+        let http_client_for =
+            pool_by_open_hosts(proxy, proxy_url.is_none(), build_tls_config(None)?);
+        // A client that cannot be built should stop the start, and not the first request.
+        http_client_for(&public_filter)?;
+        Ok(Self {
+            http_client_for,
+            public_filter,
+            private_endpoints: private_endpoints.into(),
+            chooser: AddressChooser::Unknown,
+        })
     }
 
-    fn http_client(&self) -> &Client {
-        (*self.client).borrow()
+    /// The same client must start a request and send it.
+    pub fn for_site(&self, site: &SiteId, purpose: OutboundPurpose) -> Self {
+        Self { chooser: AddressChooser::Site(site.clone(), purpose), ..self.clone() }
+    }
+
+    /// Only for an address from the server's own settings, which may be any private one.
+    pub fn for_operator(&self) -> Self {
+        Self { chooser: AddressChooser::Operator, ..self.clone() }
+    }
+
+    fn filter_for_port(&self, port: u16) -> AddressFilter {
+        let open_hosts = match &self.chooser {
+            AddressChooser::Unknown => OpenHosts::Only(Vec::new()),
+            AddressChooser::Site(site, purpose) => {
+                let endpoints = self.private_endpoints.iter();
+                let open = endpoints.filter(|endpoint| endpoint.is_open_to(site, *purpose, port));
+                OpenHosts::Only(open.map(|endpoint| endpoint.host.clone()).collect())
+            }
+            AddressChooser::Operator => OpenHosts::All,
+        };
+        AddressFilter { open_hosts, ..self.public_filter.clone() }
+    }
+
+    /// Returns the filter that must check the URL's name when it is resolved.
+    fn check_url(&self, url: &Url) -> Result<AddressFilter, OutboundError> {
+        let filter = self.filter_for_port(url.port_or_known_default().unwrap_or_default());
+        if filter.allows_host_of(url) { Ok(filter) } else { Err(OutboundError::RejectedAddress) }
     }
 
     pub fn start_request(&self, method: Method, url: Url) -> Result<RequestBuilder, OutboundError> {
-        if !self.filter.allows_host_of(&url) {
-            return Err(OutboundError::RejectedAddress);
-        }
-        Ok(self.http_client().request(method, url))
+        let filter = self.check_url(&url)?;
+        Ok((self.http_client_for)(&filter)?.request(method, url))
     }
 
     /// For other protocols than HTTP. The caller must connect to these addresses, not to the name.
@@ -214,12 +313,13 @@ impl OutboundClient {
             return Ok(vec![(Ipv4Addr::LOCALHOST, port).into()]);
         }
 
-        let lookup = tokio::time::timeout(REQUEST_TIMEOUT, self.filter.look_up_allowed(host));
+        let filter = self.filter_for_port(port);
+        let lookup = tokio::time::timeout(REQUEST_TIMEOUT, filter.look_up_allowed(host));
         let found = lookup.await.map_err(|_| OutboundError::TimedOut)??;
         Ok(found.iter().map(|address| SocketAddr::new(address.ip(), port)).collect())
     }
 
-    /// Any status is a success. The future is boxed for the same reason as `client`.
+    /// Any status is a success. The future is boxed for the reason given at `HttpClientSource`.
     pub fn fetch_response(
         &self,
         request: RequestBuilder,
@@ -230,8 +330,10 @@ impl OutboundClient {
     async fn send_or_simulate(&self, request: RequestBuilder) -> Result<Response, OutboundError> {
         let request = request.build()?;
         let Some(surroundings) = simulated_surroundings() else {
-            self.check_name_before_proxy(request.url()).await?;
-            return Ok(self.http_client().execute(request).await?);
+            let filter = self.check_url(request.url())?;
+            filter.check_name_before_proxy(request.url()).await?;
+            let client = (self.http_client_for)(&filter)?;
+            return Ok(client.execute(request).await?);
         };
 
         let limit = request.timeout().copied().unwrap_or(REQUEST_TIMEOUT);
@@ -252,23 +354,6 @@ impl OutboundClient {
             return Err(OutboundError::Status(answer.status().as_u16()));
         }
         read_limited_body(answer, max_bytes).await
-    }
-
-    /// A proxy resolves the name again, and may get another answer. That server would still need a
-    /// certificate for the name. Behind some proxies, only the proxy can resolve public names.
-    async fn check_name_before_proxy(&self, url: &Url) -> Result<(), OutboundError> {
-        let Some(name) = url.domain().filter(|_| self.filter.proxy_host.is_some()) else {
-            return Ok(());
-        };
-
-        let lookup = self.filter.look_up_allowed(name);
-        let found = tokio::time::timeout(LOOKUP_BEFORE_PROXY_TIMEOUT, lookup).await;
-        match found.unwrap_or(Err(OutboundError::TimedOut)) {
-            Err(OutboundError::RejectedAddress) => Err(OutboundError::RejectedAddress),
-            // `resolve` does not check this name.
-            Err(error) if self.filter.is_proxy(name) => Err(error),
-            _ => Ok(()),
-        }
     }
 }
 

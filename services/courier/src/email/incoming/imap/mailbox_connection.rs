@@ -14,7 +14,7 @@ use frontdesk_desk_core::email::mailbox::{
 use frontdesk_desk_rpc::channels::ChannelProblem;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;
-use frontdesk_runtime::outbound::OutboundClient;
+use frontdesk_runtime::outbound::{OutboundClient, OutboundPurpose};
 
 const MAX_NAME_BYTES: usize = 254;
 const MAX_SECRET_BYTES: usize = 2_048;
@@ -42,7 +42,8 @@ pub(crate) async fn prepare_connection(
     }
 
     if let Some(oauth) = request.oauth {
-        let secrets = exchange_code(client, &oauth).await?;
+        let client = client.for_site(site, OutboundPurpose::Mailboxes);
+        let secrets = exchange_code(&client, &oauth).await?;
         connection.encrypted_secrets = secrets.encrypt(context, site, &connection);
         connection.oauth =
             Some(MailOauthClient { token_url: oauth.token_url, client_id: oauth.client_id });
