@@ -201,3 +201,16 @@ def test_budgets_and_cpu_autoscalers_can_be_set():
         target = {"type": "Utilization", "averageUtilization": 60}
         assert metric["containerResource"] == {"name": "cpu", "container": role, "target": target}
         assert "replicas" not in chart.workloads_by_component(objects)[role]["spec"]
+
+
+@pytest.mark.parametrize(("mode", "is_allowed"), [("none", True), ("generated", False)])
+def test_only_the_mode_none_lets_pods_start_without_tls(mode, is_allowed):
+    settings = chart.read_settings(chart.render_objects(chart.minimal_values(internalTls={"mode": mode})))
+    assert settings["cluster"].get("allow_without_tls", False) == is_allowed
+
+
+def test_courier_gets_the_grants_of_domains():
+    grants = [{"site": "tea", "domain": "tea.example"}]
+    objects = chart.render_objects(chart.minimal_values(settings={"desk": {"domain_grants": grants}}))
+    annotations = chart.pod_template(chart.workloads_by_component(objects)["courier"])["metadata"]["annotations"]
+    assert any('domain = "tea.example"' in text for text in annotations.values())

@@ -93,7 +93,9 @@ async def expect_disconnects(url, tokens, action):
 def test_deleted_site_leaves_nothing_and_spares_its_neighbour(cluster_folder, command):
     grants = f'[{{site="{NAME}",domain="tea.example"}},{{site="{NAME}-2",domain="tea.example"}}]'
     with (
-        Frontdesk(cluster_folder, command, SESSIONS__SNAPSHOT_EVENTS="3", DESK__DOMAIN_GRANTS=grants) as server,
+        Frontdesk(
+            cluster_folder, command, SESSIONS__SNAPSHOT_EVENTS="3", DESK__DOMAIN_GRANTS=grants
+        ) as server,
         server.configured(SETTINGS),
         Channel(server, Generic) as kept_channel,
     ):
