@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Pushes the image and the chart to $REGISTRY, and attaches all files to a release on GitHub.
+# It signs them with the workflow's identity through Sigstore, so there is no key to keep or to lose.
 # The folder has the files of both architectures. Sign in to the registry and to `gh` first.
 #   .ci/release/publish.sh TAG FOLDER_OF_PACKAGES
 set -euo pipefail
@@ -15,13 +16,26 @@ sed -n "/^## $version ([0-9]/,/^## /{/^## /!p}" CHANGELOG.md >"$scratch/notes.md
 # `make verify` passes without the database of security advisories, but a release must not.
 tests/lint/deny.sh --strict
 tests/tools/install.sh release
+tests/tools/install.sh cosign
+PATH=$PWD/target/tools/cosign/bin:$PATH
 
+# This comes first, so that a run which cannot sign publishes nothing.
+write_checksums "$packages"
+cosign sign-blob --yes --bundle "$packages/SHA256SUMS.sigstore.json" "$packages/SHA256SUMS"
+
+# Somebody could move a tag after the push, so each later step names the digest that was pushed.
+manifests=()
 for platform in amd64 arm64; do
   mkdir "$scratch/$platform"
   tar -xf "$packages/frontdesk-$version-linux-$platform.oci.tar" -C "$scratch/$platform"
-  crane push "$scratch/$platform" "$image-$platform"
+  pushed=$(crane push "$scratch/$platform" "$image-$platform")
+  manifests+=("--manifest=$pushed")
 done
-crane index append --tag "$image" --manifest="$image"-{amd64,arm64}
-helm push "$packages/frontdesk-$version.tgz" "oci://$REGISTRY/charts"
-write_checksums "$packages"
+index=$(crane index append --tag "$image" "${manifests[@]}")
+cosign sign --yes --recursive "$index"
+
+helm push "$packages/frontdesk-$version.tgz" "oci://$REGISTRY/charts" 2>&1 | tee "$scratch/chart.txt"
+chart_digest=$(sed -n 's/^Digest: //p' "$scratch/chart.txt")
+cosign sign --yes "$REGISTRY/charts/frontdesk@${chart_digest:?helm has printed no digest}"
+
 gh release create "$tag" --verify-tag --title "Frontdesk $version" --notes-file "$scratch/notes.md" "$packages"/*

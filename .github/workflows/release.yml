@@ -1,4 +1,4 @@
-# Builds, tests and publishes a tag. Started by hand, it publishes nothing. CONTRIBUTING.md has the steps.
+# Builds, tests, signs and publishes a tag. Started by hand, it publishes nothing. CONTRIBUTING.md has the steps.
 name: Release
 
 on:
@@ -44,6 +44,8 @@ jobs:
     permissions:
       contents: write
       packages: write
+      # Lets cosign prove to Sigstore that this workflow is the signer.
+      id-token: write
     steps:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }

@@ -15,6 +15,12 @@ fetch_auditable() {
   (cd "$repository" && cargo install --quiet --locked --debug --root "$OLDPWD" cargo-auditable@0.7.7)
 }
 
+# Only the job that publishes a release needs it.
+fetch_cosign() {
+  from_conda_forge "$PWD/conda" cosign=3.0
+  ln -s conda/bin bin
+}
+
 fetch_debian() {
   mmdebstrap --quiet --variant=essential --include=systemd,ca-certificates,passwd bookworm - >debian.tar
 }
