@@ -30,5 +30,5 @@ apt-get update -qq
 DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 # These servers must not start with the machine either.
 for package in "${missing[@]}"; do
-  case $package in postfix | dovecot-* | prometheus) update-rc.d "${package%-*}" disable >/dev/null 2>&1 || true ;; esac
+  case $package in postfix | dovecot-* | opendmarc | prometheus) update-rc.d "${package%-*}" disable >/dev/null 2>&1 || true ;; esac
 done

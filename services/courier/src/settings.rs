@@ -42,7 +42,8 @@ pub struct CourierSettings {
     /// OAuth for Gmail and Microsoft 365. It applies to a URL that has a user and no password.
     pub email_oauth: EmailOauthSettings,
     /// Set it only if the receiving server puts `Authentication-Results` on top of every email.
-    /// Senders who pass DMARC then count as verified, except in a site's own IMAP mailbox.
+    /// Senders who pass its checks then count as verified. It applies to `imap_url` and to emails
+    /// over HTTP. A site's own IMAP mailbox and the large providers do not need it.
     pub trust_authentication_results: bool,
     /// The largest file that is fetched from a messenger. The default fits every platform's own
     /// limit. Files pass through memory, and those above 25 MiB one at a time.

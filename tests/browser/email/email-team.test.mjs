@@ -127,6 +127,8 @@ test("a wrong password gets the server's own words, and the right one connects",
   await password.fill("secret");
   await click(owner, "Connect and test");
   await page.getByText("The test email came back").waitFor();
+  // This Postfix checks no sender.
+  await page.getByText("The test shows no sender check").waitFor();
 });
 
 test("a second mailbox connects by OAuth after a cancelled sign-in, and gets its own sender", async () => {

@@ -44,12 +44,14 @@ service anvil {
 }
 `;
 
-/** Both servers accept a password, or a token about which they ask at `tokenInfoUrl`. */
-export async function startMailServer(tokenInfoUrl) {
+/**
+ * Both servers accept a password, or a token about which they ask at `tokenInfoUrl`.
+ * `postfixSettings` are added to `main.cf`.
+ */
+export async function startMailServer(tokenInfoUrl, postfixSettings = "") {
   const folder = await createFolders();
-  // No other test takes a port on this address.
-  const host = `127.${randomInt(1, 255)}.${randomInt(255)}.${randomInt(1, 255)}`;
-  await writeSettings(folder, host, tokenInfoUrl);
+  const host = chooseLoopbackAddress();
+  await writeSettings(folder, host, tokenInfoUrl, postfixSettings);
 
   // Dovecot starts first. Without its login socket, Postfix answers nobody for a minute.
   const daemons = [
@@ -60,7 +62,7 @@ export async function startMailServer(tokenInfoUrl) {
     promisify(execFile)("python3", [CLIENT, command, host, `${port}`, JSON.stringify(request)]);
   return {
     host,
-    /** `email` has `headers`, `text`, and perhaps `html` and a `photo` in Base64. */
+    /** `email` has `headers`, `text`, and perhaps `html`, a `photo` in Base64 and a `clientAddress` for XCLIENT. */
     send: (email) => runClient("send", SMTP_PORT, email),
     /** The emails as a mail client decodes them, oldest first. */
     readInbox: async (address) => JSON.parse((await runClient("read", IMAP_PORT, address)).stdout),
@@ -70,6 +72,9 @@ export async function startMailServer(tokenInfoUrl) {
     },
   };
 }
+
+/** No other test takes a port on this address. */
+export const chooseLoopbackAddress = () => `127.${randomInt(1, 255)}.${randomInt(255)}.${randomInt(1, 255)}`;
 
 async function createFolders() {
   // Other users must reach it, which the folder of TMPDIR may forbid.
@@ -82,10 +87,10 @@ async function createFolders() {
   return folder;
 }
 
-async function writeSettings(folder, host, tokenInfoUrl) {
+async function writeSettings(folder, host, tokenInfoUrl, postfixSettings) {
   const readTemplate = (name) => readFile(new URL(name, TEMPLATES), "utf8");
   const files = {
-    "main.cf": (await readTemplate("main.cf")) + SMTP_LOGIN,
+    "main.cf": (await readTemplate("main.cf")) + SMTP_LOGIN + postfixSettings,
     "master.cf": await readTemplate("master.cf"),
     "dovecot.conf": (await readTemplate("dovecot.conf")) + IMAP_LOGIN,
     "delivery.conf": await readTemplate("delivery.conf"),
@@ -102,7 +107,7 @@ async function writeSettings(folder, host, tokenInfoUrl) {
   }
 }
 
-async function startDaemon(host, port, [command, ...args]) {
+export async function startDaemon(host, port, [command, ...args]) {
   const child = spawn(command, args, { stdio: "ignore" });
   const exited = once(child, "exit");
   await retryUntilPassing(async () => {

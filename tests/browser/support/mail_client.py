@@ -26,6 +26,8 @@ def send_email(host, port, request):
     # Folding would encode a long Message-ID.
     message.policy = email.policy.SMTP.clone(max_line_length=998)
     with smtplib.SMTP(host, port, local_hostname="test") as server:
+        if "clientAddress" in request:
+            server.docmd("XCLIENT", f"ADDR={request['clientAddress']}")
         server.send_message(message)
 
 

@@ -118,12 +118,15 @@ impl WeekPlan {
     }
 
     /// The shop connects its own mailbox, which then meets a crash, a bounce and both outages.
+    /// After the crash it still knows whose verdict to believe, so a customer can use an action.
     pub(crate) fn day_with_own_mailbox(seed: u64) -> Self {
         let ask = Step::Play(Scene::Ask(Channel::Email));
         let connect = Step::Play(Scene::ConnectMailbox);
         let mut steps = vec![Step::SkipTo(FIRST_DAY + 10 * HOUR), ask, Step::Leave];
         steps.extend([connect, ask, Step::Crash, Step::Play(Scene::WriteInBcc)]);
         steps.extend([Step::Play(Scene::Bounce), Step::Restart("courier"), Step::Leave]);
+        let change = Scene::ChangeTown(Channel::Email, ChangeEnding::Confirmed);
+        steps.extend([Step::Play(change), Step::Leave]);
 
         for (hour, outage) in [(14, Outage::MailServer), (24 + 10, Outage::Mailbox)] {
             let start = Step::SkipTo(FIRST_DAY + hour * HOUR);

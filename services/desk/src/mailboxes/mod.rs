@@ -44,15 +44,21 @@ async fn list_mailboxes(
         Vec::from_iter(site.email.addresses.iter().map(|listed| listed.address.clone()));
     let arrivals =
         call.courier.incoming_email.list_test_arrivals(&site.id, addresses.clone()).await?;
+    let verifying = call
+        .courier
+        .incoming_email
+        .list_verifying_mailboxes(&site.id, site.mailboxes.clone())
+        .await?;
 
     let describe = |address: &EmailAddress| match site.find_mailbox(address) {
         Some(connection) => connection_to_proto(&site.id, connection, &health),
         None => v1::Mailbox { address: address.to_string(), ..v1::Mailbox::default() },
     };
-    let mailboxes = addresses
-        .iter()
-        .zip(arrivals)
-        .map(|(address, has_test_arrived)| v1::Mailbox { has_test_arrived, ..describe(address) });
+    let mailboxes = addresses.iter().zip(arrivals).map(|(address, has_test_arrived)| v1::Mailbox {
+        has_test_arrived,
+        verifies_senders: verifying.contains(address),
+        ..describe(address)
+    });
     Ok(v1::ListMailboxesResponse {
         mailboxes: mailboxes.collect(),
         forwarding_address: forwarding_address.map(String::from).unwrap_or_default(),
@@ -132,6 +138,7 @@ fn connection_to_proto(
         oauth_client_id: oauth.map(|client| client.client_id.clone()).unwrap_or_default(),
         read_since: Some(timestamp_to_proto(connection.read_since)),
         has_test_arrived: None,
+        verifies_senders: false,
         receive_error: words_about(connection.receiving_health(site)).unwrap_or_default(),
         send_error: words_about(connection.sending_health(site)).unwrap_or_default(),
     }

@@ -98,6 +98,10 @@ role_calls! {
         async fn list_test_arrivals(&site: SiteId, addresses: Vec<EmailAddress>)
             -> Vec<Option<bool>> => any_courier_route();
 
+        /// The addresses of those mailboxes that believe their provider's verdict about a sender.
+        async fn list_verifying_mailboxes(&site: SiteId, connections: Vec<MailboxConnection>)
+            -> Vec<EmailAddress> => any_courier_route();
+
         /// The address of the operator's mailbox.
         async fn find_forwarding_address() -> Option<EmailAddress> => any_courier_route();
 

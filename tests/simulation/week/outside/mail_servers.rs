@@ -102,11 +102,15 @@ impl OutsideState {
         self.can_reach(address) || self.bouncing_addresses.contains(address)
     }
 
+    /// The test email of the shop's own mailbox comes back with the server's verdict.
     fn deliver_email(&mut self, sender: &str, recipients: &[String], raw: &str) {
         let email = MessageParser::default().parse(raw).expect("the email is unreadable");
         let text = email.body_text(0).unwrap_or_default();
         for recipient in recipients {
-            if self.can_reach(recipient) {
+            if self.has_mailbox_moved && raw.contains("<fd-test.") {
+                let verdict = "Authentication-Results: mail.shop.example; dmarc=pass";
+                self.mailbox.push((now(), format!("{verdict}\r\n{raw}\r\n")));
+            } else if self.can_reach(recipient) {
                 self.deliver(recipient, &text, email.message_id().unwrap_or_default());
             } else {
                 self.bounce_email(sender, recipient, raw);

@@ -13,5 +13,10 @@ impl Week {
 
         self.api.call(&self.shop.owner, "POST /v1/mailboxes:connect", request).await;
         self.outside.lock().has_mailbox_moved = true;
+
+        // The mailbox learns from this email that its server checks senders.
+        let test = json!({ "address": SUPPORT_ADDRESS });
+        let result = self.api.call(&self.shop.owner, "POST /v1/mailboxes:test", test).await;
+        assert_eq!(result, json!({}), "the test email has not come back");
     }
 }

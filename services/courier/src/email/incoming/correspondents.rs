@@ -4,6 +4,7 @@
 use super::parsing::automatic_email::EmailAuthor;
 use super::parsing::parsed_email::ParsedEmail;
 use super::parsing::sender_check::check_sender;
+use super::parsing::trusted_server::TrustedServer;
 use super::personal_email::PersonalEmail;
 use super::receiver_state::EmailReceiver;
 use super::thread_search::FoundThread;
@@ -30,10 +31,10 @@ impl ParsedEmail {
         &mut self,
         site: &EmailSettings,
         threads: &[FoundThread],
-        trusts_server: bool,
+        server: Option<&TrustedServer>,
     ) {
         let domain = self.from.as_ref().map_or("", EmailAddress::domain);
-        let check_of_from = check_sender(&self.headers, domain, trusts_server);
+        let check_of_from = check_sender(&self.headers, domain, server);
         let is_relay = self.from.as_ref().is_some_and(|from| site.trusted_relays.contains(from));
         self.follow_reply_to(site, threads);
 

@@ -190,7 +190,7 @@ fn build_received_message(
         .find_map(|to| site.find_incoming_address(to));
     let is_machine = email.author == EmailAuthor::Machine || is_own_address(site, personal.from);
     let old_date = email.sent_at.filter(|sent_at| *sent_at + OLD_EMAIL_AGE < now);
-    let old_date = old_date.or_else(|| email.arrival.as_ref()?.backlog_time);
+    let old_date = old_date.or_else(|| email.arrival.as_ref()?.backlog_time());
     let facts = EmailFacts {
         subject: email.subject.trim().into(),
         folded_text: cut_to_bytes(folded, MAX_TEXT_BYTES.saturating_sub(text.len())).into(),

@@ -6,6 +6,7 @@
 //! 1. It finds the site, and sets aside bounces, automatic replies and flagged spam, which never
 //!    become messages.
 //! 2. `correspondents` decides who has written the email, and how far that can be trusted.
+//!    `mailbox_trust` tells it which mail server's verdict counts.
 //! 3. `thread_search` finds the conversations to which the email refers. `thread_choice` leaves out
 //!    a blocked one if a forger may have caused the block, so that the owner's reply is not
 //!    filtered.
@@ -27,6 +28,7 @@ mod kept_out;
 #[cfg(test)]
 pub(crate) mod link_tests;
 mod linked_conversations;
+mod mailbox_trust;
 mod parsing;
 mod personal_email;
 mod receive_error;
@@ -122,7 +124,15 @@ impl IncomingEmail for IncomingEmailService {
         site: &SiteId,
         email: RawEmail,
     ) -> Result<EmailReceipt, ApiError> {
-        Ok(self.receiver.receive_raw_email(Some(site), None, email, FileNeed::Required).await?)
+        let server = self.receiver.choose_operators_server(None);
+        let receiving = self.receiver.receive_raw_email(
+            Some(site),
+            None,
+            server.as_ref(),
+            email,
+            FileNeed::Required,
+        );
+        Ok(receiving.await?)
     }
 
     async fn restore_email(
@@ -154,6 +164,20 @@ impl IncomingEmail for IncomingEmailService {
                 .push(RoundTrip::has_last_arrived(&self.receiver.context, site, address).await?);
         }
         Ok(arrivals)
+    }
+
+    async fn list_verifying_mailboxes(
+        &self,
+        site: &SiteId,
+        connections: Vec<MailboxConnection>,
+    ) -> Result<Vec<EmailAddress>, ApiError> {
+        let mut addresses = Vec::new();
+        for connection in connections {
+            if self.receiver.find_trusted_server(site, &connection).await?.is_some() {
+                addresses.push(connection.address);
+            }
+        }
+        Ok(addresses)
     }
 
     async fn find_forwarding_address(&self) -> Result<Option<EmailAddress>, ApiError> {

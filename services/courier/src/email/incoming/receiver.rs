@@ -7,13 +7,13 @@ use super::correspondents::is_own_address;
 use super::kept_out::{BLOCKED, NO_SENDER};
 use super::parsing::automatic_email::{EmailAuthor, is_flagged_as_spam};
 use super::parsing::parsed_email::{MailboxArrival, ParsedEmail};
+use super::parsing::trusted_server::TrustedServer;
 use super::personal_email::PersonalEmail;
 use super::receive_error::ReceiveError;
 use super::receiver_state::EmailReceiver;
 use super::thread_search::FoundThread;
 use super::threads::EmailSender;
 use crate::conversations::{hashed_message_id, report_delivery};
-use crate::email::mailboxes::round_trip::RoundTrip;
 use crate::email::outgoing::EmailKey;
 use crate::email::received::store::IncomingEmailRecord;
 use crate::email::status::{EmailProblem, EmailStatus};
@@ -43,13 +43,14 @@ impl EmailReceiver {
         &self,
         site: Option<&SiteId>,
         arrival: Option<MailboxArrival>,
+        server: Option<&TrustedServer>,
         raw: RawEmail,
         file_need: FileNeed,
     ) -> Result<EmailReceipt, ReceiveError> {
         let result = match self.parse_on_thread(raw).await {
             Some(mut email) => {
                 email.arrival = arrival;
-                self.receive_parsed_email(site, &mut email, file_need).await
+                self.receive_parsed_email(site, server, &mut email, file_need).await
             }
             None if site.is_some() => Ok(rejection(UNREADABLE)),
             None => Err(ReceiveError::NoSite(UNREADABLE, Vec::new())),
@@ -62,6 +63,7 @@ impl EmailReceiver {
     async fn receive_parsed_email(
         &self,
         site: Option<&SiteId>,
+        server: Option<&TrustedServer>,
         email: &mut ParsedEmail,
         file_need: FileNeed,
     ) -> Result<EmailReceipt, ReceiveError> {
@@ -85,10 +87,7 @@ impl EmailReceiver {
         };
 
         threads.retain(|thread| thread.summary.site == site.id);
-        // The operator's word does not cover a server that a site has chosen.
-        let trusts_server =
-            self.context.settings.trust_authentication_results && email.arrival.is_none();
-        email.identify_sender(&site.email, &threads, trusts_server);
+        email.identify_sender(&site.email, &threads, server);
         let answered = threads.first().map(|thread| thread.summary.id);
         let received = self.receive_email_for_site(&site, email, key, threads, file_need).await;
         self.update_kept_out_list(&site, email, &received, answered).await?;
@@ -134,7 +133,7 @@ impl EmailReceiver {
         }
         let is_from_site =
             email.from.as_ref().is_some_and(|from| is_own_address(&site.email, from));
-        if is_from_site && RoundTrip::complete(&self.context, &site.id, &email.references).await? {
+        if is_from_site && self.receive_test_email(&site.id, email).await? {
             return Ok(EmailReceipt::Duplicate);
         }
         if key.parse_message_id(&email.message_id).is_some()

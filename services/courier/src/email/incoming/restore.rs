@@ -4,6 +4,7 @@
 use super::parsing::automatic_email::EmailAuthor;
 use super::parsing::kept_sources::FILES_LEFT_OUT_FIELD;
 use super::parsing::parsed_email::ParsedEmail;
+use super::parsing::trusted_server::TrustedServer;
 use super::receiver_state::EmailReceiver;
 use crate::conversations::hash_fields;
 use crate::files::FileNeed;
@@ -48,9 +49,10 @@ impl EmailReceiver {
         // The source has lost its signatures, and the listed conversation verifies nobody.
         let answered = Vec::from_iter(listed.conversation_id.parse().ok());
         let threads = self.load_threads(answered).await?;
-        let trusts_server =
+        let was_verified =
             listed.verification == verification_to_proto(SenderCheck::Verified.verification());
-        email.identify_sender(&site.email, &threads, trusts_server);
+        let server = was_verified.then_some(TrustedServer::AS_ON_ARRIVAL);
+        email.identify_sender(&site.email, &threads, server.as_ref());
         email.mark_as_restored(&listed.id);
 
         Ok(self.receive_from_sender(&site, &email, threads, FileNeed::Required).await?)

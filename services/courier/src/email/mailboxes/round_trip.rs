@@ -39,22 +39,14 @@ impl<'a> RoundTrip<'a> {
         Ok(trip)
     }
 
-    /// Returns whether the email with these references is a test of this site.
-    pub(in crate::email) async fn complete(
+    /// Anybody can write such a reference, so only `has_arrived` tells whether the test exists.
+    pub(in crate::email) fn of_references(
         context: &'a CourierContext,
         site: &'a SiteId,
         references: &[String],
-    ) -> Result<bool, ApiError> {
-        let trip = match references.first() {
-            Some(id) if id.starts_with(MARK_PREFIX) => Self { context, site, mark: id.clone() },
-            _ => return Ok(false),
-        };
-
-        let is_known = trip.has_arrived().await?.is_some();
-        if is_known {
-            trip.store_state(true).await?;
-        }
-        Ok(is_known)
+    ) -> Option<Self> {
+        let mark = references.first().filter(|id| id.starts_with(MARK_PREFIX))?;
+        Some(Self { context, site, mark: mark.clone() })
     }
 
     /// A forwarded email may take minutes, so the result must outlast the call.
@@ -96,12 +88,12 @@ impl<'a> RoundTrip<'a> {
     }
 
     /// `None` if no test has this mark.
-    async fn has_arrived(&self) -> Result<Option<bool>, ApiError> {
+    pub(in crate::email) async fn has_arrived(&self) -> Result<Option<bool>, ApiError> {
         let found = self.context.store.find_incoming_email(self.site, &self.record_id()).await?;
         Ok(found.map(|record| record.is_appended))
     }
 
-    async fn store_state(&self, has_arrived: bool) -> Result<(), ApiError> {
+    pub(in crate::email) async fn store_state(&self, has_arrived: bool) -> Result<(), ApiError> {
         let conversation = ConversationId::from_uuid(Uuid::nil());
         let record = IncomingEmailRecord { conversation, is_appended: has_arrived };
         let CourierContext { store, clock, .. } = self.context;

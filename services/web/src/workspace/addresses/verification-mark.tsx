@@ -1,11 +1,12 @@
 // Shows whether an address or a phone number is claimed, unchecked or verified. All pages use it.
 
 import type { CustomerAddress } from "@frontdesk/client/api";
-import { BadgeCheckIcon, CheckIcon, CircleHelpIcon } from "lucide-preact";
+import { BadgeCheckIcon, CircleDashedIcon, CircleHelpIcon } from "lucide-preact";
 import { t } from "./texts";
 import "./addresses.css";
 
-const ICONS = { claimed: CircleHelpIcon, unchecked: CheckIcon, verified: BadgeCheckIcon };
+/** Only a verified address gets a tick, because an unchecked one may be forged. */
+const ICONS = { claimed: CircleHelpIcon, unchecked: CircleDashedIcon, verified: BadgeCheckIcon };
 
 interface MarkProps {
   /** Absent for a claim. */

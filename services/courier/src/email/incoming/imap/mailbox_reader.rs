@@ -373,15 +373,22 @@ impl<'a> MailboxReader<'a> {
 
         let own = self.account.of_site.as_ref();
         let site = own.map(|own| &own.site);
-        let arrival = own.map(|own| MailboxArrival {
-            address: own.connection.address.clone(),
-            backlog_time: own.connection.is_backlog(arrived_at).then_some(arrived_at),
-        });
+        let arrival =
+            own.map(|own| MailboxArrival { connection: own.connection.clone(), arrived_at });
+        let server = match own {
+            Some(own) => {
+                let found = self.receiver.find_trusted_server(&own.site, &own.connection).await;
+                let found = found.map_err(MailboxError::Append)?;
+                found.filter(|(_, since)| *since <= arrived_at).map(|(server, _)| server)
+            }
+            None => self.receiver.choose_operators_server(Some(self.account.host.as_str())),
+        };
 
         let attempts = self.attempts.entry(uid).or_default();
         let has_waited = attempts.outages >= OUTAGES_BEFORE_LEAVING_FILES;
         let file_need = if has_waited { FileNeed::Optional } else { FileNeed::Required };
-        match self.receiver.receive_raw_email(site, arrival, raw, file_need).await {
+        match self.receiver.receive_raw_email(site, arrival, server.as_ref(), raw, file_need).await
+        {
             Ok(EmailReceipt::Rejected(reason)) => log_rejected_email(uid, &reason),
             Ok(EmailReceipt::Robot) => tracing::info!(uid, "skipped the email of a robot"),
             Ok(_) => {}

@@ -13,6 +13,10 @@ impl<'a> FromIterator<(&'a str, &'a str)> for EmailHeaders {
 }
 
 impl EmailHeaders {
+    pub(crate) fn names_and_values(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
+    }
+
     /// `name` must be in lower case.
     pub(crate) fn values_of<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
         self.0.iter().filter(move |(field, _)| field == name).map(|(_, value)| value.as_str())

@@ -1,12 +1,13 @@
 //! Reads everything that Frontdesk uses from the bytes of an email. It rejects nothing, and its
 //! time and memory are proportional to the email's size.
 
+use super::authentication_results::has_unclosed_from;
 use super::automatic_email::{EmailAuthor, classify_email_author, find_permanent_failure};
 use super::email_headers::EmailHeaders;
 use super::mime_parts::{LeafParts, MAX_READ_TEXT_BYTES, MimePart};
 use super::returned_secrets::ReturnedSecrets;
 use super::safe_html::SafeHtml;
-use super::sender_check::has_unclosed_from;
+use super::trusted_server::TrustedServer;
 use crate::email::{is_reply_marker_line, is_usable_message_id};
 use crate::files::NewFile;
 use crate::quoted_text::{clean_email_line, clean_email_text, split_quoted_history};
@@ -19,6 +20,7 @@ use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::language::Language;
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::email::mailbox::MailboxConnection;
 use frontdesk_desk_rpc::incoming_email::RawEmail;
 use mail_parser::{Address, Message, MimeHeaders as _};
 use sha2::{Digest as _, Sha256};
@@ -32,9 +34,16 @@ const MAX_ICON_BYTES: usize = 16 * 1024;
 
 /// How an email has come into a site's own mailbox.
 pub(crate) struct MailboxArrival {
-    pub(crate) address: EmailAddress,
-    /// Its time of arrival, if that was before the mailbox was connected.
-    pub(crate) backlog_time: Option<Timestamp>,
+    pub(crate) connection: MailboxConnection,
+    /// By the mail server's clock.
+    pub(crate) arrived_at: Timestamp,
+}
+
+impl MailboxArrival {
+    /// The time of arrival, if that was before the mailbox was connected.
+    pub(crate) fn backlog_time(&self) -> Option<Timestamp> {
+        self.connection.is_backlog(self.arrived_at).then_some(self.arrived_at)
+    }
 }
 
 #[derive(Default)]
@@ -195,7 +204,7 @@ fn read_header(header: &Message<'_>) -> ParsedEmail {
 impl ParsedEmail {
     /// Stands for the recipient if the site is only in Bcc, or has an alias that it does not list.
     pub(crate) fn own_mailbox(&self) -> Option<&EmailAddress> {
-        self.arrival.as_ref().map(|arrival| &arrival.address)
+        self.arrival.as_ref().map(|arrival| &arrival.connection.address)
     }
 
     fn add_text(&mut self, part: &MimePart<'_>) {
@@ -269,6 +278,10 @@ pub fn fuzz_incoming_email(bytes: &[u8]) -> bool {
     }
     assert!(email.files.len() <= MAX_ATTACHMENTS);
     assert!(email.files.iter().all(|file| !file.name.is_empty() && !file.name.contains('/')));
-    super::sender_check::check_sender(&email.headers, "customer.example", true);
+    super::sender_check::check_sender(
+        &email.headers,
+        "customer.example",
+        Some(&TrustedServer::ANY),
+    );
     email.from.is_some()
 }

@@ -90,6 +90,8 @@ function TestCard({ mailboxes, saved }: SavedMailboxProps) {
   const { address = "", receiveError, sendError } = saved;
   const test = mailboxes.tests[address];
   const isRunning = test === "running";
+  // Most providers check senders, so only the exception gets a line.
+  const verifiesNobody = !isRunning && saved.imap && saved.hasTestArrived && !saved.verifiesSenders;
   const button = (
     <Button aria-busy={isRunning} onClick={() => isRunning || mailboxes.runTest(address)}>
       {t("runTest")}
@@ -98,6 +100,7 @@ function TestCard({ mailboxes, saved }: SavedMailboxProps) {
   return (
     <Card title={t("test")} description={t("testHelp")} actions={button}>
       <TestResult test={latestTest(test, saved)} />
+      {verifiesNobody && <p class="muted">{t("verifiesNobody")}</p>}
       {receiveError && <ServerFailure text={t("cannotReceive")} words={receiveError} />}
       {sendError && <ServerFailure text={t("cannotSend")} words={sendError} />}
     </Card>
