@@ -43,7 +43,7 @@ before(async () => {
   });
   await once(shop.listen(0, "127.0.0.1"), "listening");
 
-  frontdesk = await startFrontdesk({ settings: 'courier.webhook_allowed_networks = ["127.0.0.0/8"]' });
+  frontdesk = await startFrontdesk({ settings: 'courier.private_endpoints = [{host="127.0.0.0/8",port=0,purposes=["mailboxes","webhooks"]}]' });
   call = await frontdesk.createCaller("supervisor");
   await offerAction();
   for (const { address, server } of [checked, unchecked]) {
