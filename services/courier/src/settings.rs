@@ -23,6 +23,9 @@ pub struct CourierSettings {
     /// Seconds between two looks at the page Health, 1–3,600. Administrators get a notice about a
     /// problem that has lasted this long.
     pub health_check_secs: u64,
+    /// Seconds for which sensitive calls, such as the creation of an API key, gather before the
+    /// administrators get one email about all of them.
+    pub security_notice_secs: u32,
     /// The address at which people reach the gateway, for links in emails. A cluster with an SMTP
     /// server needs it.
     pub public_url: String,
@@ -90,6 +93,7 @@ impl Default for CourierSettings {
         Self {
             check_secs: 60,
             health_check_secs: 60,
+            security_notice_secs: 60,
             public_url: String::new(),
             smtp_url: String::new(),
             smtp_ca_file: None,

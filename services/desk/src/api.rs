@@ -13,6 +13,8 @@ use frontdesk_core::principal::Principal;
 use frontdesk_desk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
 use frontdesk_desk_core::identity::open_sign_ins::SignInId;
 use frontdesk_desk_rpc::desk_api::{ApiHandlers, ForwardedCall};
+use frontdesk_desk_rpc::outgoing_email::SensitiveCall;
+use frontdesk_desk_rpc::sign_in::RECENT_SIGN_IN_PROBLEM;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_rpc::ApiError;
 use serde_json::Value;
@@ -61,6 +63,7 @@ pub(crate) struct ApiCall {
     deps: Arc<FeatureDeps>,
     pub(crate) caller: Principal,
     pub(crate) sign_in: Option<SignInId>,
+    has_recent_sign_in: bool,
     /// The caller as the audit log names them, with the time of the call.
     pub(crate) author: AuditAuthor,
     audit_action: Option<AuditAction>,
@@ -74,9 +77,13 @@ impl ApiCall {
         deps: Arc<FeatureDeps>,
         forwarded: ForwardedCall,
     ) -> (Self, Vec<u8>) {
+        let has_recent_sign_in = forwarded.has_recent_sign_in;
         let ForwardedCall { request, caller, sign_in, author, audit_action, random_bytes, .. } =
             forwarded;
-        (Self { deps, caller, sign_in, author, audit_action, random_bytes }, request)
+        (
+            Self { deps, caller, sign_in, has_recent_sign_in, author, audit_action, random_bytes },
+            request,
+        )
     }
 
     /// The only site that the call may read or change.
@@ -91,6 +98,21 @@ impl ApiCall {
     ) -> Result<ConversationSummary, DeskError> {
         let authority = ReadAuthority::from(&self.caller);
         Ok(self.sessions.read_conversation_summary(conversation, authority).await?)
+    }
+
+    /// For a method with `SENSITIVITY_BY_HANDLER`: demands a recent sign-in, and tells the
+    /// administrators about `subject`. Call it before the change.
+    pub(crate) async fn guard_sensitive_change(&self, subject: String) -> Result<(), ApiError> {
+        if !self.has_recent_sign_in {
+            return Err(ApiError::Forbidden(RECENT_SIGN_IN_PROBLEM.into()));
+        }
+
+        // A call without a sign-in is the server's own, such as one that adds sample data.
+        if let Some(action) = self.audit_action.clone().filter(|_| self.sign_in.is_some()) {
+            let call = SensitiveCall { author: self.author.clone(), action, subject };
+            call.report_to_administrators(&*self.courier.outgoing_email, self.site()).await;
+        }
+        Ok(())
     }
 
     /// Writes the entry of a method whose audit rule has `by_handler`. Call it before the change.

@@ -2,12 +2,17 @@
 //!
 //! A check must take equally long whether or not the account exists. It must not run on the async
 //! runtime's threads.
+//!
+//! A password that Frontdesk generates for a person has been seen by others, such as the
+//! administrator who has applied a document, so it expires. Its stored hash begins with that time,
+//! as in `1798000000000:$argon2id$…`. Every way to set a password therefore also ends the expiry.
 
 use crate::error::DeskError;
 use crate::settings::DeskSettings;
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher, PasswordVerifier};
 use argon2::{Algorithm, Argon2, Params, Version};
+use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_runtime::tasks::spawn_blocking;
 use frontdesk_telemetry::metric_catalog;
 use rand::RngExt;
@@ -21,11 +26,16 @@ const PASSWORD_ALPHABET: &[u8] = b"abcdefghjkmnpqrstuvwxyz23456789";
 const RANDOM_PASSWORD_CHARS: usize = 20;
 /// Threads for one hash. With one lane, a check uses one core.
 const ARGON2_LANES: u32 = 1;
+/// As long as an invitation, for which such a password stands in.
+const TEMPORARY_PASSWORD_LIFETIME: Millis = Millis::from_mins(7 * 24 * 60);
 
 /// A password in plain text. Only `reveal` shows it.
 #[derive(derive_more::Debug, Clone, PartialEq, Eq)]
 #[debug("Password(hidden)")]
-pub struct Password(String);
+pub struct Password {
+    text: String,
+    expires_at: Option<Timestamp>,
+}
 
 impl Password {
     /// Creates a random password, in groups of five characters.
@@ -33,17 +43,22 @@ impl Password {
         let characters = random_characters(RANDOM_PASSWORD_CHARS);
         let groups: Vec<&str> =
             (0..RANDOM_PASSWORD_CHARS).step_by(5).map(|at| &characters[at..at + 5]).collect();
-        Self(groups.join("-"))
+        Self { text: groups.join("-"), expires_at: None }
+    }
+
+    /// A random password that a person gets, and must replace.
+    pub(crate) fn temporary(now: Timestamp) -> Self {
+        Self { expires_at: Some(now + TEMPORARY_PASSWORD_LIFETIME), ..Self::random() }
     }
 
     /// A password that a person typed.
     pub(crate) fn from_typed_text(text: &str) -> Self {
-        Self(text.to_owned())
+        Self { text: text.to_owned(), expires_at: None }
     }
 
     /// Returns the plain text, to show it to the account's owner.
     pub fn reveal(&self) -> &str {
-        &self.0
+        &self.text
     }
 }
 
@@ -91,13 +106,14 @@ impl PasswordChecker {
         Ok(checker)
     }
 
-    /// Returns the hash as a PHC string.
+    /// Returns the hash as a PHC string, which follows the expiry if the password has one.
     pub(crate) async fn hash_password(&self, password: &Password) -> Result<String, DeskError> {
         let argon2 = self.argon2.clone();
         let password = password.clone();
         let hashed = spawn_blocking(move || {
-            let hash: PasswordHash = argon2.hash_password(password.0.as_bytes())?;
-            Ok::<_, argon2::password_hash::Error>(hash.to_string())
+            let hash: PasswordHash = argon2.hash_password(password.text.as_bytes())?;
+            let expiry = password.expires_at.map(|end| format!("{}:", end.as_millis()));
+            Ok::<_, argon2::password_hash::Error>(format!("{}{hash}", expiry.unwrap_or_default()))
         });
         let failure = |e: String| DeskError::Internal(format!("cannot hash a password: {e}"));
         hashed.await.map_err(|e| failure(e.to_string()))?.map_err(|e| failure(e.to_string()))
@@ -137,14 +153,21 @@ impl PasswordChecker {
     }
 }
 
+/// `None` for a password that a person has chosen.
+pub(crate) fn read_password_expiry(stored_hash: &str) -> Option<Timestamp> {
+    let (millis, _) = stored_hash.split_once(':')?;
+    millis.parse().ok().map(Timestamp::from_millis)
+}
+
 fn password_matches_hash(
     argon2: &Argon2<'_>,
     password: &Password,
     hash: &str,
 ) -> Result<bool, DeskError> {
+    let hash = hash.split_once(':').map_or(hash, |(_expiry, hash)| hash);
     let hash = PasswordHash::new(hash)
         .map_err(|e| DeskError::Internal(format!("cannot read a stored password hash: {e}")))?;
-    Ok(argon2.verify_password(password.0.as_bytes(), &hash).is_ok())
+    Ok(argon2.verify_password(password.text.as_bytes(), &hash).is_ok())
 }
 
 #[cfg(test)]

@@ -3,7 +3,6 @@
 use crate::api_keys::unknown_key_error;
 use crate::attachments::store::AttachmentListQuery;
 use crate::attachments::{MAX_LISTED_ATTACHMENTS, add_checked_record};
-use crate::audit::unknown_author;
 use crate::conversation_links::{load_conversation_link, store_conversation_link};
 use crate::identity_secrets::{delete_identity_secret, store_identity_secret};
 use crate::inbox::build_inbox_push;
@@ -23,7 +22,7 @@ use frontdesk_desk_core::audit::{AuditAuthor, AuditEntry};
 use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_core::identity::conversation_link::ConversationLink;
 use frontdesk_desk_core::identity::open_sign_ins::SignInId;
-use frontdesk_desk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
+use frontdesk_desk_core::identity::password_link::LinkTokenHash;
 use frontdesk_desk_core::identity::sign_in_settings::IdentitySecretRecord;
 use frontdesk_desk_core::images::ImageKey;
 use frontdesk_desk_core::models::{ModelAccess, ModelCaller, ModelJob};
@@ -228,9 +227,11 @@ impl Desk for StandaloneDesk {
         token_hash: LinkTokenHash,
         origin: SignInTimeAndAddress,
     ) -> Result<PasswordLinkWithAccount, ApiError> {
-        let purpose = LinkPurpose::Reset;
-        let author = unknown_author(&origin);
-        Ok(self.accounts.store_password_link(site, email, purpose, token_hash, author).await?)
+        Ok(self.accounts.store_requested_link(site, email, token_hash, &origin).await?)
+    }
+
+    async fn needs_private_link(&self, site: &SiteId, email: &str) -> Result<bool, ApiError> {
+        Ok(self.sign_ins.needs_private_link(site, email).await?)
     }
 
     async fn list_site_accounts(&self, site: &SiteId) -> Result<Vec<AgentAccount>, ApiError> {

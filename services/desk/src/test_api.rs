@@ -75,6 +75,7 @@ impl TestApi {
             request: request.encode_to_vec(),
             caller: test_principal(UserRole::Administrator, operator_author().id.as_uuid()),
             sign_in: None,
+            has_recent_sign_in: true,
             author: operator_author(),
             audit_action: method.unwrap().audit_action.clone(),
             random_bytes: rand::random(),

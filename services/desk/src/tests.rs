@@ -344,36 +344,32 @@ async fn rejection_series_is_logged_once_for_existing_accounts() {
             assert!(sign_in(&desk, email, "a wrong password").await.is_err());
         }
     };
+    // The entries are written in the background, so their order may differ.
+    let count_entries = async |reason: &str| {
+        let details =
+            json!({ "method": "password", "email": "kim@demo.example", "reason": reason });
+        let expected = (AuditAction::REJECTED_SIGN_IN, details);
+        read_actions_and_details(&desk).await.iter().filter(|entry| **entry == expected).count()
+    };
     fail_sign_ins("kim@demo.example", 5).await;
-    assert_eq!(
-        read_actions_and_details(&desk).await,
-        [],
-        "single wrong passwords are not recorded"
-    );
+    assert_eq!(count_entries("wrong_password").await, 1);
     for n in 0..300 {
         fail_sign_ins(&format!("nobody-{n}@demo.example"), 9).await;
     }
     fail_sign_ins("kim@demo.example", 50).await;
     tokio::time::advance(Duration::from_secs(60)).await;
     fail_sign_ins("KIM@demo.example", 50).await;
-    let throttled_entry = (
-        AuditAction::REJECTED_SIGN_IN,
-        json!({ "method": "password", "email": "kim@demo.example", "reason": "throttled" }),
-    );
-    assert_eq!(read_actions_and_details(&desk).await, std::slice::from_ref(&throttled_entry));
+    assert_eq!(count_entries("throttled").await, 1);
+    assert_eq!(read_actions_and_details(&desk).await.len(), 2);
 
     // A successful sign-in or a quiet time ends the series.
     tokio::time::advance(Duration::from_secs(60)).await;
     sign_in(&desk, "kim@demo.example", "correct horse").await.unwrap();
     fail_sign_ins("kim@demo.example", 20).await;
-    let sign_in_entry = (AuditAction::SIGN_IN, json!({ "method": "password" }));
-    assert_eq!(
-        read_actions_and_details(&desk).await,
-        [throttled_entry.clone(), sign_in_entry, throttled_entry.clone()]
-    );
+    assert_eq!((count_entries("wrong_password").await, count_entries("throttled").await), (2, 2));
     tokio::time::advance(Duration::from_secs(15 * 60)).await;
     fail_sign_ins("kim@demo.example", 20).await;
-    assert_eq!(read_actions_and_details(&desk).await.len(), 4);
+    assert_eq!((count_entries("wrong_password").await, count_entries("throttled").await), (3, 3));
 
     // Correct passwords of a disabled account belong to one series as well.
     let stored = desk.store.find_account(&demo_site_id(), kim.id).await.unwrap().unwrap();
@@ -385,9 +381,7 @@ async fn rejection_series_is_logged_once_for_existing_accounts() {
             assert!(rejected.is_err());
         }
     }
-    let log = read_actions_and_details(&desk).await;
-    let reasons: Vec<_> = log[4..].iter().map(|(_, details)| details["reason"].clone()).collect();
-    assert_eq!(reasons, ["disabled", "disabled"]);
+    assert_eq!(count_entries("disabled").await, 2);
 }
 
 #[tokio::test]

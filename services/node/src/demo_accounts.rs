@@ -25,7 +25,9 @@ pub(crate) async fn prepare_demo_accounts(
     for DevAccount { account, mut password } in site_accounts {
         if reset_passwords && password.is_none() {
             password = Some(
-                desk.accounts.reset_password(&site, &account.email, current_operator()).await?,
+                desk.accounts
+                    .reset_demo_password(&site, &account.email, current_operator())
+                    .await?,
             );
         }
         accounts.push(agent_to_demo_account(&account, password));
@@ -36,9 +38,9 @@ pub(crate) async fn prepare_demo_accounts(
         let email = format!("agent-{n}@{site}.example");
         if let Some(account) = existing_accounts.iter().find(|a| a.email == email) {
             let password = match reset_passwords {
-                true => {
-                    Some(desk.accounts.reset_password(&site, &email, current_operator()).await?)
-                }
+                true => Some(
+                    desk.accounts.reset_demo_password(&site, &email, current_operator()).await?,
+                ),
                 false => None,
             };
             accounts.push(agent_to_demo_account(account, password));

@@ -2,7 +2,7 @@
 //! link's token is stored.
 
 use super::staff_accounts::Accounts;
-use crate::audit::account_change_audit_entry;
+use crate::audit::{account_change_audit_entry, unknown_author};
 use crate::error::DeskError;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
@@ -11,9 +11,22 @@ use frontdesk_desk_core::identity::password_link::{
     LinkPurpose, LinkTokenHash, PasswordLinkRecord,
 };
 use frontdesk_desk_rpc::people::PasswordLinkWithAccount;
+use frontdesk_desk_rpc::sign_in::SignInTimeAndAddress;
 use serde_json::json;
 
 impl Accounts {
+    /// Stores the link that anybody may ask for.
+    pub(crate) async fn store_requested_link(
+        &self,
+        site: &SiteId,
+        email: &str,
+        token_hash: LinkTokenHash,
+        origin: &SignInTimeAndAddress,
+    ) -> Result<PasswordLinkWithAccount, DeskError> {
+        let author = unknown_author(origin);
+        self.store_password_link(site, email, LinkPurpose::Reset, token_hash, author).await
+    }
+
     pub(crate) async fn store_password_link(
         &self,
         site: &SiteId,

@@ -98,7 +98,7 @@ impl Accounts {
         Ok(CreatedAgentWithPassword { account, password })
     }
 
-    /// Gives an account a new random password, which invalidates the old one and all tokens. Writes
+    /// Gives an account a temporary password, which invalidates the old one and all tokens. Writes
     /// to the audit log first.
     ///
     /// # Errors
@@ -109,10 +109,29 @@ impl Accounts {
         email: &str,
         author: AuditAuthor,
     ) -> Result<Password, DeskError> {
+        self.replace_password(site, email, Password::temporary(author.at), author).await
+    }
+
+    /// Like `reset_password`, but the password does not expire, because people share demo accounts.
+    pub async fn reset_demo_password(
+        &self,
+        site: &SiteId,
+        email: &str,
+        author: AuditAuthor,
+    ) -> Result<Password, DeskError> {
+        self.replace_password(site, email, Password::random(), author).await
+    }
+
+    async fn replace_password(
+        &self,
+        site: &SiteId,
+        email: &str,
+        password: Password,
+        author: AuditAuthor,
+    ) -> Result<Password, DeskError> {
         let email = validate::normalize_email(email)?;
         let account = self.store.find_account_by_email(site, &email).await?;
         let account = account.ok_or(DeskError::NotFound("account"))?;
-        let password = Password::random();
         let hash = self.audit_and_hash_new_password(&account, &password, author).await?;
         self.store.set_password_hash(site, account.id, hash).await?;
         Ok(password)

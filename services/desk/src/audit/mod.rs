@@ -133,8 +133,11 @@ pub(crate) fn sign_in_audit_entry(
 }
 
 /// Why a sign-in was rejected.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum SignInRejectionReason {
+    WrongPassword,
+    /// The password was generated, and nobody has replaced it in time.
+    PasswordExpired,
     /// Too many earlier failures.
     TooManyFailures,
     AccountDisabled,
@@ -147,8 +150,20 @@ pub(crate) enum SignInRejectionReason {
 }
 
 impl SignInRejectionReason {
+    pub(crate) const ALL: [Self; 7] = [
+        Self::WrongPassword,
+        Self::PasswordExpired,
+        Self::TooManyFailures,
+        Self::AccountDisabled,
+        Self::WrongCode,
+        Self::BoundToOther,
+        Self::NotLinked,
+    ];
+
     pub(crate) fn as_str(self) -> &'static str {
         match self {
+            Self::WrongPassword => "wrong_password",
+            Self::PasswordExpired => "password_expired",
             Self::TooManyFailures => "throttled",
             Self::AccountDisabled => "disabled",
             Self::WrongCode => "wrong_code",

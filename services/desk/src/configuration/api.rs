@@ -2,7 +2,7 @@
 
 use super::site_documents::SiteDocuments;
 use crate::api::{CallTo, FeatureHandlers, parse_optional};
-use crate::configuration::outcome::{ApplyOptions, SiteConfigProblem};
+use crate::configuration::outcome::{ApplyOptions, ApplySiteConfigResult, SiteConfigProblem};
 use crate::error::DeskError;
 use frontdesk_desk_rpc::desk_api::resolve_page_limit;
 use frontdesk_proto::v1;
@@ -30,16 +30,12 @@ async fn apply_configuration(
     call: CallTo<SiteDocuments>,
     request: v1::ApplyConfigurationRequest,
 ) -> Result<v1::ApplyConfigurationResponse, DeskError> {
-    let v1::ApplyConfigurationRequest { document, dry_run, prune, expected_version } = request;
-    let author = (!dry_run).then(|| call.author.clone());
-    let expected_version = Some(expected_version).filter(|n| *n > 0);
-    let options = ApplyOptions { prune, expected_version, is_by_api_key: call.caller.is_bot };
-    let applied = call.feature.apply_site_config(call.site(), &document, options, author).await?;
+    let applied = apply_as_caller(&call, &request).await?;
     if !applied.problems.is_empty() {
         return Err(invalid_document_error(applied.problems).into());
     }
 
-    if !dry_run {
+    if !request.dry_run {
         let changes = applied.change_lines.len();
         tracing::info!(site = %call.site(), by = %call.caller.id, changes, "site configuration applied");
     }
@@ -54,6 +50,34 @@ async fn apply_configuration(
         created_accounts: accounts.collect(),
         still_spreading: Spread::so_far() == Spread::StillSpreading,
     })
+}
+
+/// Only the planned change shows whether a document is sensitive, so such a one is planned twice.
+async fn apply_as_caller(
+    call: &CallTo<SiteDocuments>,
+    request: &v1::ApplyConfigurationRequest,
+) -> Result<ApplySiteConfigResult, DeskError> {
+    let author = (!request.dry_run).then(|| call.author.clone());
+    let mut options = ApplyOptions {
+        prune: request.prune,
+        expected_version: Some(request.expected_version).filter(|n| *n > 0),
+        holds_sensitive_changes: call.caller.is_bot || !request.dry_run,
+    };
+    let document = &request.document;
+    let first = call.feature.apply_site_config(call.site(), document, options, author.clone());
+    let first = first.await?;
+    if first.held_changes.is_empty() {
+        return Ok(first);
+    }
+
+    let changes = first.held_changes.join("; ");
+    if call.caller.is_bot {
+        let reason = format!("an API key may not {changes}; ask an administrator");
+        return Err(ApiError::Forbidden(reason).into());
+    }
+    call.guard_sensitive_change(changes).await?;
+    options.holds_sensitive_changes = false;
+    call.feature.apply_site_config(call.site(), document, options, author).await
 }
 
 async fn list_configuration_versions(
@@ -95,6 +119,7 @@ pub(crate) fn invalid_document_error(problems: Vec<SiteConfigProblem>) -> ApiErr
 mod tests {
     use super::*;
     use crate::test_api::TestApi;
+    use frontdesk_desk_rpc::sign_in::RECENT_SIGN_IN_PROBLEM;
 
     #[tokio::test]
     async fn api_key_gives_no_account_more_access() {
@@ -124,6 +149,31 @@ mod tests {
             let is_forbidden = rejection.map(|error| matches!(error, ApiError::Forbidden(_)));
             assert_eq!(is_forbidden, is_rejected.then_some(true), "{agent}");
         }
+    }
+
+    #[tokio::test]
+    async fn old_sign_in_changes_texts_but_no_access() {
+        let api = TestApi::start().await;
+        for (document, dry_run, is_accepted) in [
+            ("title: Tea", false, true),
+            ("webhooks: [{ name: crm, url: 'https://a' }]", true, true),
+            ("webhooks: [{ name: crm, url: 'https://a' }]", false, false),
+            ("agents: [{ email: thief@else.example, name: A }]", false, false),
+            ("agents: [{ email: agent@demo.example, name: A, role: administrator }]", false, false),
+        ] {
+            let request = v1::ApplyConfigurationRequest {
+                document: document.into(),
+                dry_run,
+                ..Default::default()
+            };
+
+            let answer = api.call_with(request, |call| call.has_recent_sign_in = false).await;
+
+            let rejection = ApiError::Forbidden(RECENT_SIGN_IN_PROBLEM.into());
+            assert_eq!(answer.err(), (!is_accepted).then_some(rejection), "{document}");
+        }
+        let stored = api.call(v1::GetConfigurationRequest::default()).await.unwrap().yaml;
+        assert!(stored.contains("Tea") && !stored.contains("thief") && !stored.contains("crm"));
     }
 
     #[tokio::test]

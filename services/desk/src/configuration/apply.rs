@@ -5,7 +5,7 @@ use super::change_lines::describe_changes;
 use super::document_base::DocumentBase;
 use super::export;
 use super::history::{self, CurrentConfig};
-use super::key_limits::{check_account_of_key, check_settings_of_key};
+use super::key_limits::{describe_closed_account_change, describe_closed_settings};
 use super::read_document::{CheckedDocument, accounts_of_document, read_document};
 use super::site_documents::SiteDocuments;
 use super::taken_addresses::{MailboxServers, TakenEmailAddresses};
@@ -25,6 +25,9 @@ use frontdesk_desk_store::desk::{ChangeAttempts, Versioned};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+/// Sensitive changes that an error or an email names.
+const MAX_NAMED_CHANGES: usize = 5;
 
 /// The changes that applying a valid document would store.
 struct PlannedChange {
@@ -85,10 +88,10 @@ impl SiteDocuments {
             };
 
             frontdesk_rpc::check_format_is_active(plan.site.needed_format())?;
-            if options.is_by_api_key {
-                check_settings_of_key(&current.history_entry.document, &plan.document)?;
-                for account in plan.new_accounts.iter().chain(&plan.changed_accounts) {
-                    check_account_of_key(account, &current)?;
+            if options.holds_sensitive_changes {
+                result.held_changes = list_sensitive_changes(&plan, &current)?;
+                if !result.held_changes.is_empty() {
+                    return Ok(result);
                 }
             }
             result.change_lines.clone_from(&plan.change_lines);
@@ -150,7 +153,7 @@ impl SiteDocuments {
         let mut passwords = Vec::new();
         for account in plan.new_accounts {
             let email = account.email.clone();
-            let password = Password::random();
+            let password = Password::temporary(author.at);
             new_accounts.push((account, self.password_checker.hash_password(&password).await?));
             passwords
                 .push(CreatedAccountWithPassword { email, password: password.reveal().into() });
@@ -181,6 +184,16 @@ impl SiteDocuments {
         let is_stored = self.commit_unless_outdated(change).await?;
         Ok(is_stored.then_some(passwords))
     }
+}
+
+fn list_sensitive_changes(
+    plan: &PlannedChange,
+    current: &CurrentConfig,
+) -> Result<Vec<String>, DeskError> {
+    let settings = describe_closed_settings(&current.history_entry.document, &plan.document)?;
+    let accounts = plan.changed_accounts.iter().chain(&plan.new_accounts);
+    let accounts = accounts.filter_map(|account| describe_closed_account_change(account, current));
+    Ok(settings.into_iter().chain(accounts).take(MAX_NAMED_CHANGES).collect())
 }
 
 fn check_text(

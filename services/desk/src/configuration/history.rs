@@ -57,7 +57,7 @@ impl SiteDocuments {
         let document = document.map_err(|e| DeskError::Internal(e.to_string()))?;
 
         let expected_version = Some(current.version.number);
-        Ok((document, ApplyOptions { prune: false, expected_version, is_by_api_key: false }))
+        Ok((document, ApplyOptions { expected_version, ..ApplyOptions::default() }))
     }
 
     /// `author` is recorded if a version must be added.

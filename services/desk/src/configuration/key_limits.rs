@@ -1,5 +1,6 @@
 //! Limits the changes in the document of an API key. A key must never gain a way to read, redirect
-//! or erase conversations, so each setting is closed to keys until it is listed here.
+//! or erase conversations, so each setting is closed to keys until it is listed here. For the same
+//! reason, a person needs a recent sign-in for each change that is closed to keys.
 
 use super::change_lines::field_names;
 use super::history::CurrentConfig;
@@ -8,7 +9,7 @@ use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_rpc::ApiError;
 use serde_json::Value;
 
-/// Each with everything below it. `check_account_of_key` limits `agents` further.
+/// Each with everything below it. `describe_closed_account_change` limits `agents` further.
 const SETTINGS_OPEN_TO_KEYS: &[&str] = &[
     "agents",
     "assistant",
@@ -41,15 +42,14 @@ const SETTINGS_OPEN_TO_KEYS: &[&str] = &[
 ];
 
 /// Compares two exported documents. A key may repeat a closed setting with its current value.
-pub(super) fn check_settings_of_key(before: &str, now: &str) -> Result<(), ApiError> {
+pub(super) fn describe_closed_settings(
+    before: &str,
+    now: &str,
+) -> Result<Option<String>, ApiError> {
     let parse =
         |json: &str| json.parse::<Value>().map_err(|error| ApiError::Internal(error.to_string()));
     let closed = find_closed_changes("", &parse(before)?, &parse(now)?);
-    if closed.is_empty() {
-        return Ok(());
-    }
-    let closed = closed.join(", ");
-    Err(ApiError::Forbidden(format!("an API key may not change {closed}; ask an administrator")))
+    Ok((!closed.is_empty()).then(|| format!("change {}", closed.join(", "))))
 }
 
 fn find_closed_changes(path: &str, before: &Value, now: &Value) -> Vec<String> {
@@ -67,11 +67,11 @@ fn find_closed_changes(path: &str, before: &Value, now: &Value) -> Vec<String> {
     field_names([before, now]).into_iter().flat_map(of_field).collect()
 }
 
-/// A new bot is rejected too, because it has a password.
-pub(super) fn check_account_of_key(
+/// A new bot counts too, because it has a password.
+pub(super) fn describe_closed_account_change(
     new: &AgentAccount,
     current: &CurrentConfig,
-) -> Result<(), ApiError> {
+) -> Option<String> {
     let access = |account: &AgentAccount| (account.role, account.disabled, account.profile.bot);
     let queues_limit_reading = current.site.value.privacy.limit_agents_to_own_queues;
     let change = match current.accounts.iter().find(|old| old.email == new.email) {
@@ -86,9 +86,9 @@ pub(super) fn check_account_of_key(
         Some(old) if queues_limit_reading && old.profile.queues != new.profile.queues => {
             "change the readable queues of"
         }
-        Some(_) => return Ok(()),
+        Some(_) => return None,
     };
-    Err(ApiError::Forbidden(format!("an API key may not {change} {}", new.email)))
+    Some(format!("{change} {}", new.email))
 }
 
 #[cfg(test)]
@@ -98,7 +98,7 @@ mod tests {
 
     #[test]
     fn setting_is_closed_to_keys_until_it_is_listed() {
-        let check = |now| check_settings_of_key(r#"{ "origins": ["a"] }"#, now).is_ok();
+        let check = |now| describe_closed_settings(r#"{ "origins": ["a"] }"#, now) == Ok(None);
 
         assert!(check(r#"{ "origins": ["a"], "title": "A", "widget": { "color": "red" } }"#));
         assert!(!check(r#"{ "origins": ["a"], "invented": true }"#));

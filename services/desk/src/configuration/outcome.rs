@@ -28,8 +28,8 @@ pub(crate) struct ApplyOptions {
     pub(crate) prune: bool,
     /// `None` accepts any version.
     pub(crate) expected_version: Option<u32>,
-    /// Rejects a document that gives anybody more access.
-    pub(crate) is_by_api_key: bool,
+    /// Stores nothing if the document has a change that is not open to API keys.
+    pub(crate) holds_sensitive_changes: bool,
 }
 
 /// The result of applying a site's configuration.
@@ -42,5 +42,7 @@ pub(crate) struct ApplySiteConfigResult {
     pub(crate) kept_parts: Vec<String>,
     /// If this is not empty, nothing was changed.
     pub(crate) problems: Vec<SiteConfigProblem>,
+    /// Such as "promote kim@shop.example". If this is not empty, nothing was changed.
+    pub(crate) held_changes: Vec<String>,
     pub(crate) created_accounts: Vec<CreatedAccountWithPassword>,
 }

@@ -11,7 +11,7 @@ use frontdesk_desk_store::sql;
 use serde_json::json;
 
 impl SiteSetup {
-    /// Returns the site, and the password of its administrator.
+    /// Returns the site, and the temporary password of its administrator.
     pub async fn create_site(
         &self,
         name: &SiteId,
@@ -23,7 +23,7 @@ impl SiteSetup {
         let id = AgentId::from_uuid(uuid::Uuid::now_v7());
         let administrator = new_administrator(id, site.clone(), admin_email, "Administrator")?;
         let document = json!({ "title": validate::normalize_name(title)? }).to_string();
-        let password = Password::random();
+        let password = Password::temporary(operator.at);
 
         // The first site of an installation ends the setup link.
         let mark = sql!(

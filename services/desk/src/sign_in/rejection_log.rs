@@ -2,6 +2,7 @@
 //! `rejections`.
 
 use super::throttle;
+use crate::audit::SignInRejectionReason;
 use crate::store::DeskStore;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::limits::repeat_filter::RepeatFilter;
@@ -17,14 +18,17 @@ use tokio::time::Instant;
 /// A series ends after this time without a rejection. The failures of the login throttle are
 /// cleared after the same time.
 const SERIES_QUIET_PERIOD: Duration = throttle::FORGET_FAILURES_AFTER;
-/// Maximum number of accounts with a series: 400 KB of ids.
+/// Maximum number of series: 400 KB of keys.
 const MAX_REJECTION_SERIES: usize = 10_000;
 /// Maximum number of entries that are written at the same time. The store accepts a thousand.
 const MAX_CONCURRENT_WRITES: usize = 64;
 
+/// Each reason has its own series, so that a wrong password cannot hide a later wrong code.
+type SeriesKey = (AgentId, SignInRejectionReason);
+
 pub(super) struct RejectionSeries {
     started_at: Instant,
-    filter: Mutex<RepeatFilter<AgentId>>,
+    filter: Mutex<RepeatFilter<SeriesKey>>,
 }
 
 #[derive(Default)]
@@ -42,9 +46,12 @@ impl Default for RejectionSeries {
 }
 
 impl RejectedSignInLog {
-    /// Ends a series after a successful sign-in.
+    /// Ends the account's series after a successful sign-in.
     pub(crate) fn end_rejection_series(&self, account: AgentId) {
-        self.series.filter.lock().end_series(&account);
+        let mut filter = self.series.filter.lock();
+        for reason in SignInRejectionReason::ALL {
+            filter.end_series(&(account, reason));
+        }
     }
 
     pub(super) fn spawn_write_task(&self, write_entry: impl Future<Output = ()> + Send + 'static) {
@@ -72,15 +79,15 @@ impl RejectionSeries {
     pub(super) async fn write_if_first(
         &self,
         store: &DeskStore,
-        account: AgentId,
+        key: SeriesKey,
         entry: AuditEntry,
     ) {
-        if !self.filter.lock().add_and_check_first(account, self.started_at.elapsed()) {
+        if !self.filter.lock().add_and_check_first(key, self.started_at.elapsed()) {
             return;
         }
         if let Err(error) = store.add_audit_entry(entry).await {
             // The next rejection is then written instead.
-            self.filter.lock().end_series(&account);
+            self.filter.lock().end_series(&key);
             warn_audit_write_failed(&error);
         }
     }

@@ -23,7 +23,7 @@ impl SignIns {
         let entry = audit::rejected_sign_in_audit_entry(&account, reason, method, origin);
         let store = self.store.clone();
         let series = self.rejected_sign_in_log.series.clone();
-        let write = async move { series.write_if_first(&store, account.id, entry).await };
+        let write = async move { series.write_if_first(&store, (account.id, reason), entry).await };
         self.rejected_sign_in_log.spawn_write_task(write);
     }
 
@@ -51,13 +51,14 @@ impl SignIns {
                         );
                     }
 
+                    let reason = SignInRejectionReason::TooManyFailures;
                     let entry = audit::rejected_sign_in_audit_entry(
                         &account,
-                        SignInRejectionReason::TooManyFailures,
+                        reason,
                         &SignInMethod::Password,
                         &origin,
                     );
-                    series.write_if_first(&store, account.id, entry).await;
+                    series.write_if_first(&store, (account.id, reason), entry).await;
                 }
                 Ok(None) => {}
                 Err(error) => warn_audit_write_failed(&error),

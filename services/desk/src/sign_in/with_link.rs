@@ -4,9 +4,21 @@ use super::sign_ins::SignIns;
 use crate::audit::{SignInMethod, account_as_author};
 use crate::error::DeskError;
 use crate::validate;
+use frontdesk_core::ids::SiteId;
 use frontdesk_desk_rpc::people::{PasswordLinkUse, PasswordOutcome, VerifiedAccount};
 
 impl SignIns {
+    /// With two-factor authentication, a link alone opens nothing. A site's demand for it is not
+    /// enough, because the link's reader could then set it up.
+    pub(crate) async fn needs_private_link(
+        &self,
+        site: &SiteId,
+        email: &str,
+    ) -> Result<bool, DeskError> {
+        let account = self.accounts.find_account_by_id_or_email(site, email).await?;
+        Ok(account.role.may_supervise() && !self.store.has_two_factor(&account).await?)
+    }
+
     /// The link stays usable if the name, the password or the code is rejected.
     pub(crate) async fn set_password_by_link(
         &self,
@@ -34,6 +46,7 @@ impl SignIns {
             self.store.use_password_link(&account.site, token_hash, hash).await?;
 
         self.record_successful_sign_in(&account, &SignInMethod::Password, &origin).await?;
-        Ok(PasswordOutcome::SignedIn(VerifiedAccount { account, recovery_codes }.into()))
+        let verified = VerifiedAccount { account, recovery_codes, password_expires_at: None };
+        Ok(PasswordOutcome::SignedIn(verified.into()))
     }
 }

@@ -6,9 +6,11 @@ use super::throttle::RETRY_AFTER_OVERLOAD;
 use crate::audit::{self, SignInMethod, SignInRejectionReason};
 use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
+use crate::passwords::read_password_expiry;
 use crate::sign_in::throttle::{SignInAllowance, SignInThrottleKey, typed_account_name};
 use crate::validate;
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_rpc::people::{PasswordOutcome, VerifiedAccount};
 use frontdesk_desk_rpc::sign_in::{PasswordSignIn, SignInTimeAndAddress, TwoFactorProof};
@@ -49,6 +51,7 @@ impl SignIns {
         unchecked.keep_attempt();
 
         let (account, hash) = found.unzip();
+        let expires_at = hash.as_deref().and_then(read_password_expiry);
         let take_back_attempt = || self.login_throttle.take_back_attempt(&throttle_key);
         let checked = self.password_checker.check_password(&password, hash).await;
         let Ok(matches) = checked.inspect_err(|_| take_back_attempt())? else {
@@ -57,20 +60,20 @@ impl SignIns {
             return Err(ApiError::RateLimited { retry_after: RETRY_AFTER_OVERLOAD });
         };
 
-        match account.filter(|_| matches) {
-            Some(account) if !account.disabled => {
+        match account {
+            Some(account) if matches && !account.disabled => {
                 self.login_throttle.clear_failures(&throttle_key);
-                Ok(self.finish_password_sign_in(account, &two_factor, &origin).await?)
+                Ok(self.finish_password_sign_in(account, expires_at, &two_factor, &origin).await?)
             }
             rejected_account => {
                 metrics::count_sign_in(SignInOutcome::Rejected);
-                if let Some(disabled) = rejected_account {
-                    self.audit_rejected_sign_in(
-                        disabled,
-                        SignInRejectionReason::AccountDisabled,
-                        &SignInMethod::Password,
-                        &origin,
-                    );
+                if let Some(account) = rejected_account {
+                    let reason = if matches {
+                        SignInRejectionReason::AccountDisabled
+                    } else {
+                        SignInRejectionReason::WrongPassword
+                    };
+                    self.audit_rejected_sign_in(account, reason, &SignInMethod::Password, &origin);
                 }
                 Err(ApiError::Unauthenticated("wrong site, email address or password".into()))
             }
@@ -81,9 +84,17 @@ impl SignIns {
     pub(super) async fn finish_password_sign_in(
         &self,
         mut account: AgentAccount,
+        password_expires_at: Option<Timestamp>,
         proof: &TwoFactorProof,
         origin: &SignInTimeAndAddress,
     ) -> Result<PasswordOutcome, DeskError> {
+        if password_expires_at.is_some_and(|end| end <= origin.at) {
+            metrics::count_sign_in(SignInOutcome::Rejected);
+            let reason = SignInRejectionReason::PasswordExpired;
+            self.audit_rejected_sign_in(account, reason, &SignInMethod::Password, origin);
+            return Ok(PasswordOutcome::Expired);
+        }
+
         let recovery_codes = match self.check_two_factor(&account, proof, origin).await? {
             Ok(codes) => codes,
             Err(rejection) => return Ok(PasswordOutcome::TwoFactorNeeded(rejection)),
@@ -94,7 +105,8 @@ impl SignIns {
             account.token_generation += 1;
         }
         self.record_successful_sign_in(&account, &SignInMethod::Password, origin).await?;
-        Ok(PasswordOutcome::SignedIn(VerifiedAccount { account, recovery_codes }.into()))
+        let verified = VerifiedAccount { account, recovery_codes, password_expires_at };
+        Ok(PasswordOutcome::SignedIn(verified.into()))
     }
 
     /// Returns the count that the attempt draws on, and the remaining delay if it is too early.
@@ -144,9 +156,13 @@ fn parse_site_id_and_email(site: &str, email: &str) -> Option<(SiteId, String)> 
 mod tests {
     use crate::StandaloneDesk;
     use crate::tests::{
-        cheap_hash_settings, demo_site_id, password_sign_in, sample_new_agent, start_demo_desk,
+        cheap_hash_settings, demo_site_id, operator_author, password_sign_in, sample_new_agent,
+        start_demo_desk,
     };
+    use frontdesk_core::time::{Millis, Timestamp};
+    use frontdesk_desk_core::audit::AuditAuthor;
     use frontdesk_desk_rpc::desk::Desk as _;
+    use frontdesk_desk_rpc::people::PasswordOutcome;
     use frontdesk_rpc::ApiError;
 
     async fn sign_in(
@@ -188,6 +204,36 @@ mod tests {
             guess_until_throttled(desk, HOME, false).await;
             assert_eq!(sign_in(desk, HOME, true, "correct horse").await, Ok(()));
         }
+    }
+
+    #[tokio::test]
+    async fn generated_password_expires_unless_it_is_replaced() {
+        const EMAIL: &str = "kim@demo.example";
+        let (desk, _temp) = start_demo_desk().await;
+        let site = demo_site_id();
+        let kim = desk.accounts.create_agent(sample_new_agent(EMAIL)).await.unwrap().account;
+        let generated =
+            desk.accounts.reset_password(&site, EMAIL, operator_author()).await.unwrap();
+        let end = operator_author().at + Millis::from_mins(7 * 24 * 60);
+        let sign_in_at = async |at: Timestamp, password: &str| {
+            let mut attempt = password_sign_in("demo", EMAIL, password);
+            attempt.origin.at = at;
+            desk.sign_in_with_password(attempt).await.unwrap()
+        };
+        let expiry_of = |outcome: PasswordOutcome| match outcome {
+            PasswordOutcome::SignedIn(verified) => verified.password_expires_at,
+            other => panic!("{other:?}"),
+        };
+
+        assert_eq!(
+            expiry_of(sign_in_at(operator_author().at, generated.reveal()).await),
+            Some(end)
+        );
+        assert_eq!(sign_in_at(end, generated.reveal()).await, PasswordOutcome::Expired);
+
+        let author = AuditAuthor { id: kim.id, ..operator_author() };
+        desk.accounts.store_own_password(&site, "plum orchard in the rain", author).await.unwrap();
+        assert_eq!(expiry_of(sign_in_at(end, "plum orchard in the rain").await), None);
     }
 
     #[tokio::test]

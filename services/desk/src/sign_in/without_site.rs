@@ -5,9 +5,11 @@ use super::sign_ins::SignIns;
 use super::throttle::RETRY_AFTER_OVERLOAD;
 use crate::audit::{SignInMethod, SignInRejectionReason};
 use crate::metrics::{self, SignInOutcome};
+use crate::passwords::read_password_expiry;
 use crate::sign_in::throttle::{SignInThrottleKey, typed_account_name};
 use crate::validate;
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_rpc::people::PasswordOutcome;
 use frontdesk_desk_rpc::sign_in::PasswordSignIn;
@@ -56,14 +58,16 @@ impl SignIns {
             let title =
                 |site: &SiteId| sites.get(site).cloned().unwrap_or_else(|| site.to_string());
             let choices =
-                accounts.iter().map(|account| (account.site.clone(), title(&account.site)));
+                accounts.iter().map(|(account, _)| (account.site.clone(), title(&account.site)));
             return Ok(PasswordOutcome::SiteRequired(choices.collect()));
         }
-        let Some(account) = accounts.pop() else {
+        let Some((account, expires_at)) = accounts.pop() else {
             metrics::count_sign_in(SignInOutcome::Rejected);
             return Err(ApiError::Unauthenticated("wrong site, email address or password".into()));
         };
-        Ok(self.finish_password_sign_in(account, &attempt.two_factor, &attempt.origin).await?)
+        Ok(self
+            .finish_password_sign_in(account, expires_at, &attempt.two_factor, &attempt.origin)
+            .await?)
     }
 
     /// Strangers must not lock the owner out. Only the account that knows the network is tried, so
@@ -81,18 +85,21 @@ impl SignIns {
     }
 
     /// A successful attempt counts for the throttle too. Otherwise a person with the same address
-    /// in another site could set their own password to a guess, and try it without a limit.
+    /// in another site could set their own password to a guess, and try it without a limit. Each
+    /// account comes with the expiry of its password.
     async fn find_accounts_with_password(
         &self,
         attempt: &PasswordSignIn,
         candidates: Vec<(AgentAccount, String)>,
         throttle_key: &SignInThrottleKey,
         site_count: usize,
-    ) -> Result<Vec<AgentAccount>, ApiError> {
+    ) -> Result<Vec<(AgentAccount, Option<Timestamp>)>, ApiError> {
         let mut candidates = candidates.into_iter();
         let mut accounts = Vec::new();
+        let mut mismatches = Vec::new();
         for _ in 0..site_count.min(MAX_TRIED_ACCOUNTS as usize) {
             let (account, hash) = candidates.next().unzip();
+            let expires_at = hash.as_deref().and_then(read_password_expiry);
             let Ok(matches) = self.password_checker.check_password(&attempt.password, hash).await?
             else {
                 self.login_throttle.take_back_attempt(throttle_key);
@@ -100,14 +107,29 @@ impl SignIns {
                 return Err(ApiError::RateLimited { retry_after: RETRY_AFTER_OVERLOAD });
             };
 
-            match account.filter(|_| matches) {
+            match account {
+                Some(account) if !matches => mismatches.push(account),
                 Some(account) if account.disabled => self.audit_rejected_sign_in(
                     account,
                     SignInRejectionReason::AccountDisabled,
                     &SignInMethod::Password,
                     &attempt.origin,
                 ),
-                account => accounts.extend(account),
+                Some(account) => accounts.push((account, expires_at)),
+                None => {}
+            }
+        }
+
+        // The right password for one site is no attempt on the person's other accounts.
+        if accounts.is_empty() {
+            let reason = SignInRejectionReason::WrongPassword;
+            for account in mismatches {
+                self.audit_rejected_sign_in(
+                    account,
+                    reason,
+                    &SignInMethod::Password,
+                    &attempt.origin,
+                );
             }
         }
         Ok(accounts)

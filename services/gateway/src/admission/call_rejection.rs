@@ -1,11 +1,18 @@
 //! A rejected request, with the reason by which clients tell its causes apart.
 
 use frontdesk_desk_rpc::people::WEAK_PASSWORD_PROBLEM;
+use frontdesk_desk_rpc::sign_in::RECENT_SIGN_IN_PROBLEM;
 use frontdesk_proto::client_errors::{error_to_client_error, grpc_status_with_body};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use std::collections::BTreeMap;
 use tonic::Status;
+
+pub(crate) const RECENT_SIGN_IN_REASON: &str = "recent_sign_in_required";
+
+/// An error of another role has only its text.
+const REASONS_OF_TEXTS: [(&str, &str); 2] =
+    [(WEAK_PASSWORD_PROBLEM, "weak_password"), (RECENT_SIGN_IN_PROBLEM, RECENT_SIGN_IN_REASON)];
 
 #[derive(Debug)]
 pub(crate) struct CallRejection {
@@ -39,8 +46,9 @@ impl CallRejection {
 impl<E: Into<ApiError>> From<E> for CallRejection {
     fn from(error: E) -> Self {
         let error = error.into();
-        let is_weak = error.to_string().ends_with(WEAK_PASSWORD_PROBLEM);
-        Self { error, reason: is_weak.then_some("weak_password"), details: BTreeMap::new() }
+        let text = error.to_string();
+        let reason = REASONS_OF_TEXTS.iter().find(|(problem, _)| text.ends_with(*problem));
+        Self { error, reason: reason.map(|(_, reason)| *reason), details: BTreeMap::new() }
     }
 }
 

@@ -3,7 +3,9 @@
 
 use super::calls::{AdmittedCall, Call};
 use super::handlers::HANDLERS;
+use super::rejected_calls::record_rejected_call;
 use super::request_check::check_request;
+use super::sensitive_calls::{guard_sensitive_call, has_recent_sign_in};
 use super::streams::{AnswerStream, StreamPermit};
 use crate::admission::call_rejection::CallRejection;
 use axum::http::{HeaderMap, HeaderValue, Method};
@@ -31,6 +33,24 @@ pub(super) async fn answer_call(
     call: AdmittedCall,
     request: Vec<u8>,
 ) -> Result<CallAnswer, CallRejection> {
+    let origin = match &call {
+        AdmittedCall::SignedIn(call) => Some((call.gateway.clone(), call.peer, call.caller().clone())),
+        AdmittedCall::Public(_) => None,
+    };
+
+    let rejection = match carry_out_call(method, call, request).await {
+        Ok(answer) => return Ok(answer),
+        Err(rejection) => rejection,
+    };
+    let Some((gateway, peer, caller)) = origin else { return Err(rejection) };
+    Err(record_rejected_call(&gateway, method, peer, &caller, rejection).await)
+}
+
+async fn carry_out_call(
+    method: &ApiMethod,
+    call: AdmittedCall,
+    request: Vec<u8>,
+) -> Result<CallAnswer, CallRejection> {
     let handlers = &*HANDLERS;
     let path = method.grpc_path.as_str();
     if let AdmittedCall::SignedIn(call) = &call {
@@ -47,6 +67,7 @@ pub(super) async fn answer_call(
         }
     };
 
+    guard_sensitive_call(&call, &fields).await?;
     if let Some(handler) = handlers.streams.get(path) {
         let permit = StreamPermit::admit_stream(&call)?;
         call.audit_by_rule(&fields).await?;
@@ -85,6 +106,7 @@ impl Call {
             request,
             caller: self.caller().clone(),
             sign_in: self.token.basis.sign_in_id(),
+            has_recent_sign_in: has_recent_sign_in(self),
             author: self.author.clone(),
             audit_action: self.method.audit_action.clone(),
             random_bytes: rand::random(),

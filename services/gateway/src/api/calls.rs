@@ -1,6 +1,7 @@
 //! The first half of every call, whatever its transport: it checks the caller and the budget, and
 //! produces the `Call` that a handler gets.
 
+use super::rejected_calls::record_rejected_call;
 use super::state::ApiState;
 use crate::admission::call_rejection::CallRejection;
 use crate::admission::limiter::LimitPermit;
@@ -110,9 +111,13 @@ impl Call {
         method: &'static ApiMethod,
         peer: PeerAddress,
         headers: &HeaderMap,
-    ) -> Result<Self, ApiError> {
+    ) -> Result<Self, CallRejection> {
         let mut token = authenticate_request(gateway, peer, headers).await?;
-        check_access(&method.rules, &mut token)?;
+        if let Err(error) = check_access(&method.rules, &mut token) {
+            let caller = &token.principal;
+            return Err(record_rejected_call(gateway, method, peer, caller, error.into()).await);
+        }
+
         let author = audit::audit_author(gateway, &token.principal, peer);
         let author = author.ok_or_else(|| forbidden("only the staff may do this"))?;
         let limiter = &gateway.limiter;

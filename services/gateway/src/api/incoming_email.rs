@@ -35,13 +35,19 @@ pub(crate) async fn serve_incoming_email(
 ) -> Result<Response, HttpError> {
     let VerifiedToken { principal: caller, basis, .. } =
         authenticate_request(&shared, peer, &headers).await?;
-    basis.check_scope(ApiKeyScope::Email)?;
+    let log_denial = |error: &ApiError| {
+        shared.security_log.log_rejection(peer.ip, Some(&caller), "email", error);
+    };
+    basis.check_scope(ApiKeyScope::Email).inspect_err(log_denial)?;
 
     // The caller can write in the name of any address, which no person may.
     if basis.api_key_id().is_none() {
         let reason = "only an API key with the scope `email` may do this";
-        return Err(ApiError::Forbidden(reason.into()).into());
+        let error = ApiError::Forbidden(reason.into());
+        log_denial(&error);
+        return Err(error.into());
     }
+
     let media_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
     if !media_type.is_some_and(|value| value.to_ascii_lowercase().starts_with("message/rfc822")) {
         let error = ApiError::InvalidArgument("the Content-Type must be message/rfc822".into());

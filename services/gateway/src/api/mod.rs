@@ -7,8 +7,9 @@
 //! ignore the declared paths.
 //!
 //! For each call, `calls` checks the caller and the budget. `answering` then rejects unknown
-//! fields, writes the audit entry, and forwards the request unchanged to a desk, with the one call
-//! of `DeskApi`. The desk finds the handler by the type of the request, in the folder of its
+//! fields, demands a recent sign-in for a sensitive method (`sensitive_calls`), writes the audit
+//! entry, and forwards the request unchanged to a desk, with the one call of `DeskApi`.
+//! The desk finds the handler by the type of the request, in the folder of its
 //! feature. The gateway answers a method itself only if `handlers` has it. A live frame and the
 //! method for the same change share their commands, access check and audit entry
 //! (`live/requests/conversation_editor.rs`).
@@ -21,6 +22,7 @@
 mod answering;
 #[cfg(test)]
 mod budget_tests;
+mod call_series;
 mod calls;
 mod channel_hooks;
 #[cfg(test)]
@@ -31,8 +33,12 @@ pub(crate) mod json_requests;
 pub(crate) mod openapi;
 mod over_grpc;
 mod over_http;
+mod rejected_calls;
 pub(crate) mod request_check;
 mod rule_counter;
+#[cfg(test)]
+mod security_tests;
+mod sensitive_calls;
 mod site_teams;
 mod state;
 mod streams;
@@ -55,8 +61,8 @@ impl ApiState {
     pub(crate) fn start(pages: Arc<PagesState>) -> Result<Arc<Self>, SchemaError> {
         let methods = api_methods()?;
         handlers::check_handlers(methods)?;
-        let (rule_counter, site_teams) = Default::default();
-        let api = Arc::new(Self { pages, methods, rule_counter, site_teams });
+        let (rule_counter, site_teams, call_series) = Default::default();
+        let api = Arc::new(Self { pages, methods, rule_counter, site_teams, call_series });
         let flush =
             with_clone(&api, |api| async move { api.rule_counter.flush_regularly(&api).await });
         api.tasks.spawn_isolated("gateway.rule_counts", flush);

@@ -7,7 +7,7 @@ use axum::response::IntoResponse;
 use frontdesk_desk_core::site::schema::SITE_SCHEMA;
 use frontdesk_desk_rpc::api_methods::{ApiMethod, SchemaError, api_methods};
 use frontdesk_desk_rpc::convert::enums::scope_from_proto;
-use frontdesk_proto::v1::Callers;
+use frontdesk_proto::v1::{Callers, Sensitivity};
 use frontdesk_rpc::ApiError;
 use prost_reflect::{DescriptorPool, FieldDescriptor, FileDescriptor, Kind};
 use serde_json::{Map, Value, json};
@@ -146,6 +146,13 @@ fn describe_rules(method: &ApiMethod) -> String {
             text += &format!(" The scope `{}` opens it for the whole site.", wider.as_str());
         }
     }
+    text += match method.rules.sensitivity() {
+        Sensitivity::Unspecified | Sensitivity::ByHandler => "",
+        Sensitivity::RecentSignIn => " A person needs a recent sign-in.",
+        Sensitivity::Notice | Sensitivity::NoticeForSeries => {
+            " A person needs a recent sign-in, and the administrators get an email."
+        }
+    };
     if let Some(action) = &method.audit_action {
         text += &format!(" The audit log records the call as `{action}`.");
     }

@@ -1,5 +1,6 @@
 //! The state of the highest layer, which every call of the API can reach.
 
+use super::call_series::CallSeries;
 use super::rule_counter::RuleCounter;
 use super::site_teams::SiteTeams;
 use crate::pages::PagesState;
@@ -14,4 +15,5 @@ pub(crate) struct ApiState {
     pub(crate) methods: &'static [ApiMethod],
     pub(super) rule_counter: RuleCounter,
     pub(super) site_teams: SiteTeams,
+    pub(super) call_series: CallSeries,
 }

@@ -69,6 +69,7 @@ pub(crate) async fn sign_in_with_api_key(
         metric_catalog::GATEWAY_SIGN_INS.with_labels([label]).increment(1);
     }
     if let Err(error @ ApiError::Unauthenticated(_)) = result {
+        shared.security_log.log_failed_sign_in(address, "api_key", "wrong_key");
         return Err(CallRejection::with_reason("api_key_rejected", error));
     }
 

@@ -118,6 +118,15 @@ pub(crate) async fn authenticate_bearer(
     peer: PeerAddress,
     bearer: &str,
 ) -> Result<VerifiedToken, ApiError> {
+    let verified = verify_bearer(shared, peer, bearer).await;
+    verified.inspect_err(|error| shared.security_log.log_rejection(peer.ip, None, "call", error))
+}
+
+async fn verify_bearer(
+    shared: &IdentityState,
+    peer: PeerAddress,
+    bearer: &str,
+) -> Result<VerifiedToken, ApiError> {
     let mut token = if bearer.starts_with(API_KEY_PREFIX) {
         verify_api_key(shared, peer.ip, bearer).await?
     } else {

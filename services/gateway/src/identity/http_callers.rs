@@ -20,7 +20,10 @@ pub(crate) async fn authenticate_participant(
     scope: ApiKeyScope,
 ) -> Result<(Principal, ConversationScope), ApiError> {
     let mut token = authenticate_request(shared, peer, headers).await?;
-    apply_key_scope(&mut token, scope)?;
+    if let Err(error) = apply_key_scope(&mut token, scope) {
+        shared.security_log.log_rejection(peer.ip, Some(&token.principal), "file", &error);
+        return Err(error);
+    }
     Ok((token.principal, token.basis.conversation_scope()))
 }
 

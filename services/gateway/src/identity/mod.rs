@@ -20,6 +20,7 @@ pub(crate) mod page_origins;
 pub(crate) mod proof_of_work;
 pub(crate) mod queue_limit;
 mod rejected_pages;
+mod security_log;
 pub(crate) mod session_basis;
 pub(crate) mod sign_in;
 mod state;

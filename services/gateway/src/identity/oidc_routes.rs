@@ -21,7 +21,7 @@ use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::identity::page_origins::PageOrigin;
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::metric_catalog;
+use frontdesk_telemetry::{LogLimit, metric_catalog};
 use serde::Deserialize;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -90,6 +90,9 @@ pub(crate) async fn serve_sign_in_methods(State(shared): State<Arc<IdentityState
 #[derive(Debug, Default, Deserialize)]
 pub(crate) struct SignInStartQuery {
     site: Option<SiteId>,
+    /// The person confirms who they are, so a session at the provider must not be enough.
+    #[serde(default)]
+    again: bool,
 }
 
 pub(crate) async fn serve_sign_in_start(
@@ -100,7 +103,7 @@ pub(crate) async fn serve_sign_in_start(
 ) -> Result<Response, HttpError> {
     reject_embedded_request(&headers)?;
     let oidc = require_oidc_client(&shared)?;
-    let Query(SignInStartQuery { site }) =
+    let Query(SignInStartQuery { site, again }) =
         query.map_err(|e| ApiError::InvalidArgument(e.body_text()))?;
     if spend_sign_in_step(&shared, address).is_err() {
         return Ok(redirect_rate_limited(oidc));
@@ -110,7 +113,8 @@ pub(crate) async fn serve_sign_in_start(
         Ok((url, pending)) => {
             let lifetime = PENDING_SIGN_IN_LIFETIME;
             let cookie = PENDING_SIGN_IN_COOKIE.build_cookie(oidc, &pending, lifetime);
-            build_redirect(&url, &[cookie])
+            let prompt = if again { "&prompt=login" } else { "" };
+            build_redirect(&format!("{url}{prompt}"), &[cookie])
         }
         Err(rejection) => redirect_rejected(oidc, &rejection, &[]),
     })
@@ -170,7 +174,10 @@ pub(crate) async fn serve_provider_callback(
             let cookie = TICKET_COOKIE.build_cookie(oidc, &ticket, TICKET_LIFETIME);
             redirect_with_result(oidc, "ok", &[clear_cookie, cookie])
         }
-        Err(rejection) => redirect_rejected(oidc, &rejection, &[clear_cookie]),
+        Err(rejection) => {
+            shared.security_log.log_failed_sign_in(address, "provider", rejection.problem.into());
+            redirect_rejected(oidc, &rejection, &[clear_cookie])
+        }
     })
 }
 
@@ -253,6 +260,13 @@ fn redirect_rejected(
 }
 
 fn log_rejection(rejection: &SignInRejection) {
+    static LINES: LogLimit = LogLimit::new();
+
+    // Anybody can cause a rejection, and must not fill the log with them.
+    if LINES.admit_line().is_none() {
+        return;
+    }
+
     let problem: &str = rejection.problem.into();
     let reason = &rejection.details;
     if matches!(rejection.problem, SignInProblem::UntrustedAnswer | SignInProblem::Unavailable) {

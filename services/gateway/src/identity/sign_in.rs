@@ -20,6 +20,7 @@ use frontdesk_desk_rpc::sign_in::{
     NewSignIn, PasswordSignIn, SignInTimeAndAddress, TwoFactorProof, TwoFactorRejection,
     TwoFactorStep,
 };
+use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::metric_catalog;
@@ -77,6 +78,7 @@ pub(crate) async fn verify_password(
     }
     let _check_permit = admit_password_check(shared, &requester).inspect_err(|_| {
         metric_catalog::GATEWAY_SIGN_INS.with_labels(["limited"]).increment(1);
+        shared.security_log.log_failed_sign_in(address, "password", "throttled");
     })?;
     let attempt = PasswordSignIn {
         site: request.site.clone(),
@@ -98,12 +100,25 @@ pub(crate) async fn verify_password(
         shared.login_throttle.forgive_attempt(address);
     }
 
-    let label = match result {
-        Err(_) | Ok(PasswordOutcome::TwoFactorNeeded(TwoFactorRejection::Wrong)) => "rejected",
-        Ok(_) => "ok",
-    };
+    let failure = describe_failure(&result);
+    if let Some(reason) = failure {
+        shared.security_log.log_failed_sign_in(address, "password", reason);
+    }
+    let label = if failure.is_some() { "rejected" } else { "ok" };
     metric_catalog::GATEWAY_SIGN_INS.with_labels([label]).increment(1);
     require_verified_account(result?)
+}
+
+/// A question for a code or a site is no failure.
+fn describe_failure(result: &Result<PasswordOutcome, ApiError>) -> Option<&'static str> {
+    match result {
+        Ok(PasswordOutcome::TwoFactorNeeded(TwoFactorRejection::Wrong)) => Some("wrong_code"),
+        Ok(PasswordOutcome::Expired) => Some("password_expired"),
+        Ok(_) => None,
+        Err(ApiError::Unauthenticated(_)) => Some("wrong_password"),
+        Err(ApiError::RateLimited { .. }) => Some("throttled"),
+        Err(_) => Some("not_checked"),
+    }
 }
 
 pub(crate) fn require_verified_account(
@@ -112,6 +127,10 @@ pub(crate) fn require_verified_account(
     match outcome {
         PasswordOutcome::SignedIn(verified) => Ok(*verified),
         PasswordOutcome::TwoFactorNeeded(rejection) => Err(explain_two_factor(rejection)),
+        PasswordOutcome::Expired => {
+            let advice = "this generated password has expired; ask for a link to choose a new one";
+            Err(CallRejection::with_reason("password_expired", ApiError::Forbidden(advice.into())))
+        }
         PasswordOutcome::SiteRequired(sites) => {
             let error =
                 ApiError::InvalidState("the account exists in several sites, name one".into());
@@ -153,7 +172,7 @@ pub(crate) async fn issue_tokens_after_password(
     shared: &IdentityState,
     device: &ClientDevice,
     site: &str,
-    VerifiedAccount { account, recovery_codes }: VerifiedAccount,
+    VerifiedAccount { account, recovery_codes, password_expires_at }: VerifiedAccount,
     proof: SignInProof,
 ) -> Result<v1::Token, CallRejection> {
     if account.disabled {
@@ -163,7 +182,8 @@ pub(crate) async fn issue_tokens_after_password(
         v1::SignInRequest { site: site.into(), email: account.email.clone(), ..Default::default() };
     let browser_token = issue_browser_token(&shared.token_issuer, &next, &account, shared.now())?;
     let token = issue_staff_token(shared, device, &account, proof).await?;
-    Ok(v1::Token { browser_token, recovery_codes, ..token })
+    let password_expires_at = password_expires_at.map(timestamp_to_proto);
+    Ok(v1::Token { browser_token, recovery_codes, password_expires_at, ..token })
 }
 
 /// Adds a sign-in and issues its first token. The caller must have verified the person before.

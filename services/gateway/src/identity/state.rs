@@ -3,6 +3,7 @@
 use super::block_checks::{BlockChecks, start_block_checks};
 use super::oidc::OidcClient;
 use super::rejected_pages::RejectedPages;
+use super::security_log::SecurityLog;
 use super::tokens::TokenIssuer;
 use crate::admission::AdmissionState;
 use derive_more::Deref;
@@ -16,6 +17,7 @@ pub(crate) struct IdentityState {
     /// Signs staff in with an OpenID provider, if one is set.
     pub(crate) oidc: Option<Arc<OidcClient>>,
     pub(crate) rejected_pages: RejectedPages,
+    pub(crate) security_log: SecurityLog,
     pub(super) block_checks: BlockChecks,
 }
 
@@ -27,6 +29,7 @@ impl IdentityState {
     ) -> Arc<Self> {
         let block_checks = start_block_checks(admission.clone());
         let rejected_pages = RejectedPages::default();
-        Arc::new(Self { admission, token_issuer, oidc, rejected_pages, block_checks })
+        let security_log = SecurityLog::default();
+        Arc::new(Self { admission, token_issuer, oidc, rejected_pages, security_log, block_checks })
     }
 }

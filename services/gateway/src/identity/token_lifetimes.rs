@@ -1,5 +1,6 @@
 //! Decides how long a token is valid. No token of an agent or supervisor outlives their session,
-//! so a stolen token cannot be renewed for ever.
+//! so a stolen token cannot be renewed for ever. A token that nobody renews ends earlier, at the
+//! idle limit.
 
 use crate::settings::GatewaySettings;
 use frontdesk_core::principal::UserRole;
@@ -16,7 +17,7 @@ pub(crate) struct TokenTimes {
 pub(crate) fn token_lifetime(settings: &GatewaySettings, role: UserRole) -> Millis {
     match role {
         UserRole::Visitor => Millis::from_secs(settings.visitor_token_seconds),
-        _ => Millis::from_mins(settings.agent_token_hours.min(settings.agent_session_hours) * 60),
+        _ => Millis::from_mins(settings.agent_idle_minutes.min(settings.agent_session_hours * 60)),
     }
 }
 
@@ -34,6 +35,15 @@ pub(crate) fn renewed_token_lifetime(
     }
     let session_end = staff_session_end(settings, current.signed_in_at);
     (current.expires_at < session_end).then(|| lifetime.min(session_end.since(now)))
+}
+
+/// Neither a renewal nor a new password makes a sign-in younger.
+pub(crate) fn is_recent_sign_in(
+    settings: &GatewaySettings,
+    signed_in_at: Timestamp,
+    now: Timestamp,
+) -> bool {
+    now.since(signed_in_at) < Millis::from_secs(settings.recent_sign_in_seconds)
 }
 
 pub(crate) fn staff_session_end(settings: &GatewaySettings, signed_in_at: Timestamp) -> Timestamp {

@@ -43,10 +43,14 @@ pub struct GatewaySettings {
     pub token_keys_file: Option<PathBuf>,
     /// Lifetime of a visitor's token. A connected client renews it.
     pub visitor_token_seconds: u64,
-    /// Lifetime of an agent's token. A connected client renews it.
-    pub agent_token_hours: u64,
+    /// The idle limit: a token of the staff or a bot ends after this time. The workspace renews it
+    /// only while the person types or clicks, and other clients while they are connected.
+    pub agent_idle_minutes: u64,
     /// Greatest age of an agent's or supervisor's session. Then they must sign in again.
     pub agent_session_hours: u64,
+    /// How long after a sign-in an administrator may make sensitive calls, such as creating an API
+    /// key. Later, they must sign in again first.
+    pub recent_sign_in_seconds: u64,
     /// The interval between pings. A client that is silent for twice as long is disconnected.
     pub ping_interval_seconds: u64,
     /// The time limit for the Hello of a new connection.
@@ -99,8 +103,9 @@ impl Default for GatewaySettings {
             token_keys: Vec::new(),
             token_keys_file: None,
             visitor_token_seconds: 24 * 3_600,
-            agent_token_hours: 12,
+            agent_idle_minutes: 8 * 60,
             agent_session_hours: 24,
+            recent_sign_in_seconds: 30 * 60,
             ping_interval_seconds: 25,
             hello_timeout_seconds: 5,
             attachment_max_bytes: 10 * 1024 * 1024,

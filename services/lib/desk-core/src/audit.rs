@@ -70,6 +70,8 @@ impl AuditAction {
     pub const SIGN_IN: Self = Self::new("sign_in");
     /// Rejected the sign-in to an existing account. Only the first of a series is recorded.
     pub const REJECTED_SIGN_IN: Self = Self::new("rejected_sign_in");
+    /// Called a method without the right to do so. Only a few in an hour are recorded.
+    pub const DENIED_CALL: Self = Self::new("denied_call");
     pub const RESOLVE: Self = Self::new("resolve");
     pub const ADD_NOTE: Self = Self::new("add_note");
     pub const MARK_SPAM: Self = Self::new("mark_spam");

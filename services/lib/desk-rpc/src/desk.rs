@@ -224,6 +224,9 @@ role_calls! {
             origin: SignInTimeAndAddress,
         ) -> PasswordLinkWithAccount => any_desk_route();
 
+        /// Whether a colleague who reads a password link of this account could gain rights by it.
+        async fn needs_private_link(&site: SiteId, &email: str) -> bool => any_desk_route();
+
         /// `after` is the revision of an earlier answer, or 0.
         async fn read_room_changes(&site: SiteId, after: u32) -> RoomChanges => any_desk_route();
 

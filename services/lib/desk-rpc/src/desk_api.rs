@@ -39,6 +39,8 @@ pub struct ForwardedCall {
     pub caller: Principal,
     /// The sign-in to which the caller's token belongs.
     pub sign_in: Option<SignInId>,
+    /// For the methods whose handler decides whether a request needs one.
+    pub has_recent_sign_in: bool,
     pub author: AuditAuthor,
     /// The action that the method's rules name.
     pub audit_action: Option<AuditAction>,

@@ -11,6 +11,7 @@ use frontdesk_rpc::role_calls;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_desk_core::identity::password_link::LinkPurpose;
 use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
@@ -18,6 +19,8 @@ use std::time::Duration;
 
 /// Longer than the courier waits for the SMTP server while somebody waits for the result.
 pub const EMAIL_CALL_DEADLINE: Duration = Duration::from_secs(14);
+/// Short, because the sensitive call itself waits meanwhile.
+const NOTICE_DEADLINE: Duration = Duration::from_secs(2);
 /// Longer than the courier tries a mailbox.
 pub(super) const MAILBOX_CALL_DEADLINE: Duration = Duration::from_secs(28);
 
@@ -28,6 +31,30 @@ pub struct PasswordLinkEmail {
     pub purpose: LinkPurpose,
     pub token: String,
     pub language: String,
+}
+
+/// A call of which all administrators of a site get an email.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SensitiveCall {
+    pub author: AuditAuthor,
+    pub action: AuditAction,
+    /// The account or the settings that the call concerns. May be empty.
+    pub subject: String,
+}
+
+impl SensitiveCall {
+    /// Call it before the change, which may remove an administrator or the site's sender. A failure
+    /// does not stop the call, because people must be able to disable an intruder at any time.
+    pub async fn report_to_administrators(self, courier: &dyn OutgoingEmail, site: &SiteId) {
+        if let Err(error) = courier.notify_administrators(site, self).await {
+            tracing::warn!(
+                event = "email.notice_not_queued",
+                %site,
+                %error,
+                "failed to tell administrators of a sensitive call, only the audit log shows it"
+            );
+        }
+    }
 }
 
 /// An email that `frontdesk dev` would have sent.
@@ -76,6 +103,10 @@ role_calls! {
             &language: str,
             origin: SignInTimeAndAddress,
         ) -> () => courier_singleton_route().with_deadline(EMAIL_CALL_DEADLINE);
+
+        /// Answers before the email leaves. Repeating it is harmless.
+        async fn notify_administrators(&site: SiteId, call: SensitiveCall) -> ()
+            => courier_singleton_route().with_deadline(NOTICE_DEADLINE);
 
         /// `NotFound` unless the token is from an email of this site.
         async fn check_unsubscribe_token(&site: SiteId, &token: str) -> () => any_courier_route();

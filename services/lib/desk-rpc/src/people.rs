@@ -2,6 +2,7 @@
 
 use crate::sign_in::{SignInTimeAndAddress, TwoFactorProof, TwoFactorRejection};
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord};
 use frontdesk_desk_core::site::AgentAccount;
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,8 @@ pub const WEAK_PASSWORD_PROBLEM: &str =
 pub enum PasswordOutcome {
     SignedIn(Box<VerifiedAccount>),
     TwoFactorNeeded(TwoFactorRejection),
+    /// Frontdesk has generated the password, and nobody has replaced it in time.
+    Expired,
     /// Address and password fit these sites. The values are their titles.
     SiteRequired(BTreeMap<SiteId, String>),
 }
@@ -29,6 +32,8 @@ pub struct VerifiedAccount {
     /// Empty unless this call has set up two-factor authentication.
     #[debug(skip)]
     pub recovery_codes: Vec<String>,
+    /// Set if Frontdesk has generated the password.
+    pub password_expires_at: Option<Timestamp>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -7,6 +7,10 @@ use frontdesk_desk_core::identity::oidc_identity::{OidcIdentity, ProviderEmailTr
 use frontdesk_desk_core::identity::open_sign_ins::OpenSignIns;
 use serde::{Deserialize, Serialize};
 
+/// The text of the `Forbidden` by which a gateway recognises the reason `recent_sign_in_required`.
+pub const RECENT_SIGN_IN_PROBLEM: &str =
+    "this needs a recent sign-in; sign in again, and repeat it";
+
 /// Time and origin of a sign-in, for the audit log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignInTimeAndAddress {

@@ -50,6 +50,7 @@ pub(super) async fn call_desk<R: UnaryRequest>(
             queues: ReadableQueues::All,
         },
         sign_in: None,
+        has_recent_sign_in: true,
         author,
         audit_action: method.and_then(|method| method.audit_action.clone()),
         random_bytes: rand::random(),

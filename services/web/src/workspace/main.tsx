@@ -12,6 +12,7 @@ import { handleShortcut } from "./navigation/commands";
 import { lazyComponent } from "./navigation/lazy";
 import { handOverOauthAnswer } from "./navigation/oauth-window";
 import { navigate } from "./navigation/router";
+import { handOverSignInOutcome } from "./navigation/sign-in-window";
 import { PAGE_LANGUAGE } from "./page-language";
 import { StaffSession } from "./store/staff-session";
 import { StaffStore } from "./store/staff-store";
@@ -73,4 +74,4 @@ addEventListener("beforeunload", (event) => {
 addEventListener("hashchange", () => LINK_PATTERN.test(location.hash) && location.reload());
 const [, kind, token] = LINK_PATTERN.exec(location.hash) ?? [];
 if (token) showLinkForm(kind === "setup", token);
-else showWorkspace();
+else if (!handOverSignInOutcome()) showWorkspace();

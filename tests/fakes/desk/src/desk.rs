@@ -193,7 +193,11 @@ impl Desk for FakeDesk {
         let account = self.answer("sign_in_with_password", find).await?;
         account
             .filter(|_| attempt.password == PASSWORD)
-            .map(|account| VerifiedAccount { account, recovery_codes: Vec::new() })
+            .map(|account| VerifiedAccount {
+                account,
+                recovery_codes: Vec::new(),
+                password_expires_at: None,
+            })
             .map(|verified| PasswordOutcome::SignedIn(verified.into()))
             .ok_or_else(|| ApiError::Unauthenticated("wrong".into()))
     }

@@ -20,6 +20,8 @@ export interface TokenSource {
   renewToken(): Promise<string>;
   /** Stores a newer token that the server sent over the connection. */
   storeToken(token: string, expiresAt: string): void;
+  /** The application sends `refreshToken` itself, so the client does not extend the token. */
+  readonly extendsItself?: boolean;
 }
 
 /** Receives everything that happens on a `ChatClient`. */

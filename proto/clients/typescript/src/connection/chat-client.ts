@@ -303,7 +303,7 @@ export class ChatClient {
   // ---- The token ----------------------------------------------------------
 
   #scheduleTokenRefresh(expiresAt: string | undefined, maxDelayMs = Infinity): void {
-    if (!expiresAt) return;
+    if (!expiresAt || this.#options.tokenSource.extendsItself) return;
     const remainingMs = parseTimestampMs(expiresAt, 0) - this.serverTimeMs();
     // Short-lived tokens are renewed when half of their lifetime remains.
     const delayMs = remainingMs - Math.min(TOKEN_REFRESH_LEAD_MS, remainingMs / 2);

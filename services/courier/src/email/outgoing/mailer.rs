@@ -99,6 +99,9 @@ pub(super) struct EmailDraft {
     /// The site's address to which the customer has written.
     pub(super) addressed: Option<EmailAddress>,
     pub(super) answer: AnswerParts,
+    /// The operator's server sends it if there is one, because the whole team can read the folder
+    /// Sent of a connected mailbox.
+    pub(super) is_about_account: bool,
 }
 
 impl EmailDraft {
@@ -114,6 +117,7 @@ impl EmailDraft {
             content,
             addressed: None,
             answer: AnswerParts::default(),
+            is_about_account: false,
         }
     }
 }
@@ -211,13 +215,14 @@ impl Mailer {
         email: AdmittedEmail,
         draft: EmailDraft,
     ) -> Result<(), EmailFailure> {
+        let may_use_mailbox = !(draft.is_about_account && self.has_operator_server());
         let mut composed = self.compose_email(site, &email, draft).await?;
         let message = composed.to_mime_message().map_err(EmailFailure::Rejected)?;
         let SentEmailRecord { conversation, at, .. } = email.record;
         let deadline = conversation.map_or(INTERACTIVE_DEADLINE, |_| BACKGROUND_DEADLINE);
         let is_copy = composed.answer.copy_to.is_some();
 
-        if let Some(mailbox) = self.choose_own_server(site, &composed.from) {
+        if may_use_mailbox && let Some(mailbox) = self.choose_own_server(site, &composed.from) {
             // The email of a conversation has taken its turn before it was written.
             let _turn = match conversation {
                 Some(_) => None,
@@ -267,6 +272,10 @@ impl Mailer {
         let words = problem::domain_not_granted(from.domain()).text;
         self.report_missing_setting(&site.id, &words).await;
         Err(EmailFailure::Deferred(words))
+    }
+
+    pub(super) fn has_operator_server(&self) -> bool {
+        !matches!(self.transport, EmailTransport::Missing)
     }
 
     /// `None` for the operator's server.

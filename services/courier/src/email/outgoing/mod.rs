@@ -17,6 +17,7 @@ mod plan;
 #[cfg(test)]
 mod plan_tests;
 mod quotation;
+mod security_notices;
 mod server_turns;
 mod service;
 mod simulated_smtp;

@@ -3,6 +3,7 @@
 use super::dev_mailbox::DevMailbox;
 use super::mailer::{EmailFailure, EmailTransport, Mailer};
 use super::notifications::NotificationSubscriber;
+use super::security_notices::SecurityNotices;
 use super::smtp::SmtpServer;
 use super::staff_emails::PasswordResetRequest;
 use super::subscriber::EmailSubscriber;
@@ -15,7 +16,7 @@ use frontdesk_desk_core::email::EmailAddressHash;
 use frontdesk_desk_core::health::HealthEntry;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::outgoing_email::{
-    DevEmail, DevEmailDraft, OutgoingEmail, PasswordLinkEmail,
+    DevEmail, DevEmailDraft, OutgoingEmail, PasswordLinkEmail, SensitiveCall,
 };
 use frontdesk_desk_rpc::sign_in::SignInTimeAndAddress;
 use frontdesk_macros::async_impl;
@@ -37,6 +38,7 @@ pub(crate) struct OutgoingEmailService {
     /// would reveal whether an account exists.
     waiting_resets: Mutex<VecDeque<PasswordResetRequest>>,
     reset_added: Notify,
+    security_notices: SecurityNotices,
 }
 
 impl CourierSettings {
@@ -68,7 +70,12 @@ impl OutgoingEmailService {
             None => EmailTransport::Missing,
         };
         let mailer = Arc::new(Mailer::new(context.clone(), transport, client));
-        Ok(Self { mailer, waiting_resets: Mutex::default(), reset_added: Notify::new() })
+        Ok(Self {
+            mailer,
+            waiting_resets: Mutex::default(),
+            reset_added: Notify::new(),
+            security_notices: SecurityNotices::default(),
+        })
     }
 
     /// Returns whether the notice is done: it was sent, or another attempt cannot help.
@@ -151,7 +158,8 @@ impl CourierJob for OutgoingEmailService {
     }
 
     async fn run_singleton(&self, stop: CancellationToken) {
-        stop.run_until_cancelled(self.send_waiting_resets()).await;
+        let notices = self.security_notices.send_when_due(&self.mailer);
+        stop.run_until_cancelled(futures::future::join(self.send_waiting_resets(), notices)).await;
     }
 }
 
@@ -215,6 +223,14 @@ impl OutgoingEmail for OutgoingEmailService {
         waiting.push_back(PasswordResetRequest { to, language: language.to_owned(), origin });
         self.reset_added.notify_one();
         Ok(())
+    }
+
+    async fn notify_administrators(
+        &self,
+        site: &SiteId,
+        call: SensitiveCall,
+    ) -> Result<(), ApiError> {
+        self.security_notices.add_call(&self.mailer, site, call).await
     }
 
     async fn check_unsubscribe_token(&self, site: &SiteId, token: &str) -> Result<(), ApiError> {

@@ -1,5 +1,9 @@
 //! Emails to the staff: invitations, links for a new password, notices and test emails. They are
 //! tried once. A link's token is never stored or logged.
+//!
+//! Providers keep a copy of each email in the mailbox that has sent it, and a team often shares that
+//! mailbox. So a link leaves through the operator's server. Without one, it leaves through the
+//! mailbox only if reading it would give a colleague no further rights.
 
 use super::layout::{EmailLink, ShownMessage};
 use super::mailer::{
@@ -29,6 +33,8 @@ use tokio::time::{Instant, timeout_at};
 use uuid::Uuid;
 
 const ROUND_TRIP_TIME: Duration = Duration::from_secs(25);
+const LINK_NOT_PRIVATE: &str = "the link would stay in a mailbox that the team may share, and this \
+    account has no 2FA; an administrator must hand a link over in another way";
 
 pub(super) struct PasswordResetRequest {
     pub(super) to: EmailAddress,
@@ -155,6 +161,7 @@ impl Mailer {
         link: PasswordLinkEmail,
     ) -> Result<(), EmailFailure> {
         let site = self.load_site(site).await?;
+        self.check_link_stays_private(&site.id, link.to.as_str()).await?;
         let email = self.admit_staff_email(&site, link.to.clone(), EmailClass::Staff).await?;
         self.send_staff_email(&site, email, self.draft_password_link(&site, &link)?).await
     }
@@ -188,6 +195,7 @@ impl Mailer {
         let to = request.to.clone();
         // Admitted first, because a new link ends the previous one.
         let email = self.admit_staff_email(&site, to.clone(), EmailClass::PasswordReset).await?;
+        self.check_link_stays_private(&site.id, &account.email).await?;
         let token = build_password_token(&rand::random());
         let purpose = LinkPurpose::Reset;
         let hash = Sha256::digest(token.as_bytes()).into();
@@ -196,6 +204,17 @@ impl Mailer {
         desk.create_requested_password_link(&site.id, &account.email, hash, origin).await?;
         let link = PasswordLinkEmail { to, purpose, token, language: request.language.clone() };
         self.send_staff_email(&site, email, self.draft_password_link(&site, &link)?).await
+    }
+
+    async fn check_link_stays_private(
+        &self,
+        site: &SiteId,
+        email: &str,
+    ) -> Result<(), EmailFailure> {
+        if !self.has_operator_server() && self.context.desk.needs_private_link(site, email).await? {
+            return Err(EmailFailure::Rejected(LINK_NOT_PRIVATE.into()));
+        }
+        Ok(())
     }
 
     fn draft_password_link(
@@ -212,15 +231,16 @@ impl Mailer {
         let mut draft = EmailDraft::automatic(texts, fill_in_site(subject, &site.title));
         draft.content.introduction = text.into();
         draft.content.button = Some(EmailLink { label: texts.choose_password, url });
+        draft.is_about_account = true;
         Ok(draft)
     }
 
-    async fn load_site(&self, site: &SiteId) -> Result<Arc<SiteConfig>, ApiError> {
+    pub(super) async fn load_site(&self, site: &SiteId) -> Result<Arc<SiteConfig>, ApiError> {
         let site = self.context.desk.find_site_config(site);
         site.await?.ok_or_else(|| ApiError::NotFound("site".into()))
     }
 
-    async fn admit_staff_email(
+    pub(super) async fn admit_staff_email(
         &self,
         site: &SiteConfig,
         to: EmailAddress,

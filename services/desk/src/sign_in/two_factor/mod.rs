@@ -31,8 +31,8 @@ use totp_rs::{Builder, Totp};
 /// RFC 4226 recommends 160 bits.
 const SECRET_BYTES: usize = 20;
 const RECOVERY_CODES: usize = 10;
-/// 80 bits are too many to search, so a fast hash is enough.
-const RECOVERY_CODE_BYTES: usize = 10;
+/// 112 bits are too many to search, so a fast hash is enough.
+const RECOVERY_CODE_BYTES: usize = 14;
 
 /// On success, the recovery codes if the call has set up two-factor authentication.
 type TwoFactorVerdict = Result<Vec<String>, TwoFactorRejection>;

@@ -15,8 +15,8 @@ use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_desk_rpc::api_keys::hash_secret;
 use frontdesk_desk_rpc::convert::password_link_to_proto;
 use frontdesk_desk_rpc::outgoing_email::PasswordLinkEmail;
-use frontdesk_desk_rpc::people::{PasswordLinkUse, PasswordLinkWithAccount, VerifiedAccount};
-use frontdesk_desk_rpc::sign_in::{SignInTimeAndAddress, TwoFactorProof, TwoFactorStep};
+use frontdesk_desk_rpc::people::{PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, VerifiedAccount};
+use frontdesk_desk_rpc::sign_in::{SignInTimeAndAddress, TwoFactorProof, TwoFactorRejection, TwoFactorStep};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 
@@ -54,7 +54,9 @@ async fn use_password_link(
     let _check_permit = admit_password_check(&call, &call.peer.anonymous_requester())?;
     // Nobody can guess a token, so a rejection need not delay the network's sign-ins.
     call.login_throttle.forgive_attempt(address);
-    let found = load_usable_link(&call, &request.token).await?;
+    let log_failure = |reason: &str| call.security_log.log_failed_sign_in(address, "link", reason);
+    let found = load_usable_link(&call, &request.token).await;
+    let found = found.inspect_err(|_| log_failure("unusable_link"))?;
     check_password_allowed(&call, &found.account.email)?;
 
     let link_use = PasswordLinkUse {
@@ -65,7 +67,12 @@ async fn use_password_link(
         origin: SignInTimeAndAddress { at: call.now(), client_address: address.to_string() },
     };
     let asked = call.deps.desk.use_password_link(link_use);
-    let verified = require_verified_account(asked.await?)?;
+    let outcome = asked.await?;
+    if outcome == PasswordOutcome::TwoFactorNeeded(TwoFactorRejection::Wrong) {
+        log_failure("wrong_code");
+    }
+
+    let verified = require_verified_account(outcome)?;
     issue_tokens_after_password(&call, &call.device, "", verified, SignInProof::Password).await
 }
 
@@ -105,6 +112,7 @@ async fn change_own_password(
     call: Call,
     request: v1::ChangeOwnPasswordRequest,
 ) -> Result<v1::Token, CallRejection> {
+    let is_unchanged = request.new_password == request.old_password;
     let mut verified =
         verify_own_password(&call, request.old_password, String::new(), TwoFactorStep::Skip)
             .await?;
@@ -114,6 +122,12 @@ async fn change_own_password(
     if !account_accepts_token(&verified.account, &token.principal, token.generation, &token.basis) {
         return Err(ApiError::Unauthenticated("the sign-in has ended".into()).into());
     }
+    // Others have seen a generated password, so it must not become the lasting one.
+    if verified.password_expires_at.take().is_some() && is_unchanged {
+        let error = ApiError::InvalidArgument("choose a password of your own".into());
+        return Err(CallRejection::with_reason("weak_password", error));
+    }
+
     let asked =
         call.deps.desk.change_own_password(call.site(), &request.new_password, call.author.clone());
     verified.account = asked.await?;

@@ -2,7 +2,7 @@
 
 use super::ending::{ConnectionEnd, rejection_close_code, rejection_close_reason};
 use super::running_requests::RequestReply;
-use super::state::ClientConnection;
+use super::state::{ClientConnection, ConnectionStage};
 use super::transport::ClientTransport;
 use crate::admission::busy_time::limit_busy_time;
 use crate::live::frames::codec::{self, build_push_frame};
@@ -92,7 +92,13 @@ impl<C: ClientTransport> ClientConnection<C> {
                     "request failed, the client may retry it"
                 );
             }
-            _ => {}
+            _ => {
+                let caller = match &self.stage {
+                    ConnectionStage::Open(open) => Some(open.client.principal()),
+                    ConnectionStage::AwaitingHello { .. } | ConnectionStage::Opening => None,
+                };
+                self.shared.security_log.log_rejection(self.origin.peer.ip, caller, "live", error);
+            }
         }
 
         let mut frame = client_errors::error_to_client_error(error);

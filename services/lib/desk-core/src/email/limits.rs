@@ -32,6 +32,8 @@ pub enum EmailClass {
     Notification,
     /// Anybody can ask for this email on the sign-in page.
     PasswordReset,
+    /// Tells an administrator of sensitive calls. No other email can use up its limit.
+    SecurityNotice,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -63,7 +65,14 @@ impl EmailClass {
 
     /// Whether the email has a link to unsubscribe, and is not sent after that was used.
     pub const fn allows_unsubscribing(self) -> bool {
-        !matches!(self, Self::Answer | Self::Staff | Self::Notification | Self::PasswordReset)
+        !matches!(
+            self,
+            Self::Answer
+                | Self::Staff
+                | Self::Notification
+                | Self::PasswordReset
+                | Self::SecurityNotice
+        )
     }
 
     /// For the address, the conversation and the site, in this order.
@@ -78,6 +87,7 @@ impl EmailClass {
             Self::Staff => (10, HOUR, u32::MAX, 200),
             Self::Notification => (20, HOUR, u32::MAX, 1_000),
             Self::PasswordReset => (3, HOUR, u32::MAX, 200),
+            Self::SecurityNotice => (60, HOUR, u32::MAX, 2_000),
         };
         [
             EmailLimit {

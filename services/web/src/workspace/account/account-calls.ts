@@ -14,6 +14,7 @@ export function accountErrorText(error: unknown): string {
   if (!(error instanceof HttpError)) return t("failed");
   if (error.reason === "wrong_password") return t("wrongOldPassword");
   if (error.reason === "weak_password") return t("weakPassword");
+  if (error.reason === "password_expired") return t("passwordExpired");
   if (error.status === 429) return t("tooManyAttempts");
   if (error.status === 403) return t("notAllowed");
   if (error.status === 400) return t("invalidInput");

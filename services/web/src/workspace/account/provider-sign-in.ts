@@ -76,6 +76,12 @@ export function consumeSignInOutcome(): string | undefined {
   return outcome;
 }
 
+/** Works once after the outcome "ok". Rejects with `HttpError`. */
+export function fetchProviderToken() {
+  const init: RequestInit = { method: "POST", credentials: "same-origin" };
+  return fetchJson(`${getBaseUrl()}/auth/oidc/token`, init, decodeToken);
+}
+
 /** Fetches the token. Returns the reason if the sign-in has failed. */
 export async function completeProviderSignIn(
   session: StaffSession,
@@ -83,8 +89,7 @@ export async function completeProviderSignIn(
 ): Promise<string | undefined> {
   if (outcome !== "ok") return signInOutcomeText(outcome);
   try {
-    const init: RequestInit = { method: "POST", credentials: "same-origin" };
-    const answer = await fetchJson(`${getBaseUrl()}/auth/oidc/token`, init, decodeToken);
+    const answer = await fetchProviderToken();
     session.storeToken(answer.token, answer.expiresAt);
     return undefined;
   } catch (error) {

@@ -2,9 +2,10 @@
 
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { StaffSession } from "../store/staff-session";
+import type { FirstSignIn, StaffSession } from "../store/staff-session";
 import { accountErrorText } from "./account-calls";
 import { FormProblem } from "./account-fields";
+import { FirstPasswordForm } from "./first-password-form";
 import { ForgotPasswordForm } from "./forgot-password-form";
 import {
   completeProviderSignIn,
@@ -60,21 +61,32 @@ function CredentialsForm({ session, reason, onSignedIn }: SignInFormProps & { re
   );
   /** Set while the person asks for a new password. */
   const [resetEmail, setResetEmail] = useState<string>();
+  const [first, setFirst] = useState<FirstSignIn>();
+  const [hasSavedCodes, setSavedCodes] = useState(false);
   const emailInput = useRef<HTMLInputElement>(null);
   if (resetEmail !== undefined)
     return <ForgotPasswordForm email={resetEmail} back={() => setResetEmail(undefined)} />;
-  if (recoveryCodes)
+  const afterCodes = first ? () => setSavedCodes(true) : onSignedIn;
+  if (recoveryCodes && !hasSavedCodes)
     return (
-      <SignInCard purpose={t("twoFactor")} submit={onSignedIn}>
-        <RecoveryCodes codes={recoveryCodes} onDone={onSignedIn} />
+      <SignInCard purpose={t("twoFactor")} submit={afterCodes}>
+        <RecoveryCodes codes={recoveryCodes} onDone={afterCodes} />
       </SignInCard>
     );
+  if (first) return <FirstPasswordForm session={session} first={first} onDone={onSignedIn} />;
   const submit = async (form: FormData) => {
     const field = (name: string) => String(form.get(name) ?? "");
     const site = field("site") || (session.siteFromAddress ?? "");
-    const signIn = (code: string) =>
-      session.signIn(site, field("email").trim(), field("password"), code);
-    if (await runWithCode(signIn)) onSignedIn();
+    const email = field("email").trim();
+    const password = field("password");
+    let isGenerated = false;
+    const signIn = async (code: string) => {
+      const answer = await session.signIn(site, email, password, code);
+      isGenerated = Boolean(answer.passwordExpiresAt);
+      if (isGenerated) setFirst({ token: answer.token, email, password });
+      return answer;
+    };
+    if ((await runWithCode(signIn)) && !isGenerated) onSignedIn();
   };
   return (
     <SignInCard purpose={t("purpose")} submit={submit}>
@@ -153,6 +165,9 @@ function SiteChoice({ sites }: { sites: Record<string, string> }) {
 }
 
 function signInErrorText(error: unknown): string {
-  const isRejected = error instanceof HttpError && (error.status === 401 || error.status === 403);
+  const isRejected =
+    error instanceof HttpError &&
+    [401, 403].includes(error.status) &&
+    error.reason !== "password_expired";
   return isRejected ? t("wrongPassword") : accountErrorText(error);
 }

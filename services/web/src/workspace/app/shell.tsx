@@ -6,6 +6,7 @@ import { CircleAlertIcon, LockIcon, SignpostIcon } from "lucide-preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 import { InboxCommands } from "../inbox/inbox-commands";
 import { Button, EmptyState } from "../kit";
+import { lazyComponent } from "../navigation/lazy";
 import { pageVersion } from "../navigation/page-version";
 import { useRoute } from "../navigation/router";
 import { OfferCards } from "../offers/offer-cards";
@@ -15,6 +16,8 @@ import { Banners } from "./banners";
 import { FEATURES, InboxPage } from "./features";
 import { Rail } from "./rail";
 import { t } from "./texts";
+
+const SignInAgainDialog = lazyComponent(() => import("../account/sign-in-again-dialog"));
 
 export function Shell({ store }: { store: StaffStore }) {
   // An offer may ring on any page, and the server may have a new version by then.
@@ -29,6 +32,7 @@ export function Shell({ store }: { store: StaffStore }) {
           <OfferCards />
           <CurrentPage />
         </div>
+        <SignInAgain />
         <Toast />
       </div>
     </StoreContext.Provider>
@@ -70,6 +74,13 @@ function DeadEnd({ kind }: { kind: keyof typeof DEAD_END_ICONS }) {
       <EmptyState title={t(`deadEnd.${kind}`)} Icon={DEAD_END_ICONS[kind]} action={action} />
     </>
   );
+}
+
+function SignInAgain() {
+  const store = useWorkspace();
+  const demand = store.signInDemand;
+  if (!demand) return null;
+  return <SignInAgainDialog store={store} demand={demand} close={() => demand.finish(false)} />;
 }
 
 function Toast() {

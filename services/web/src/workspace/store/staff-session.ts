@@ -18,11 +18,20 @@ function browserTokenKey(site: string, email: string): string {
   return `${BROWSER_TOKEN_KEY_PREFIX}:${site}/${email.toLowerCase()}`;
 }
 
+/** A sign-in with a password that Frontdesk has generated. */
+export interface FirstSignIn {
+  token: string;
+  email: string;
+  password: string;
+}
+
 const readStoredToken = () => readStoredJson("localStorage", STAFF_TOKEN_KEY, decodeToken);
 
 /** Notifies its listeners when the sign-in ends, and when another tab signs somebody in. */
 export class StaffSession extends ObservableStore implements TokenSource {
   readonly baseUrl = getBaseUrl();
+  /** See `token-extension.ts`. */
+  readonly extendsItself = true;
   #token = readStoredToken();
   /** Why the person must sign in again. */
   endReason: "expired" | "otherTab" | undefined;
@@ -61,18 +70,34 @@ export class StaffSession extends ObservableStore implements TokenSource {
     return callApi({ baseUrl: this.baseUrl, token: await this.getToken() }, name, request);
   }
 
-  /** `site` may be empty. Rejects with `HttpError`. */
+  /**
+   * `site` may be empty. The token of a generated password is not stored, because the person must
+   * first use it for `replaceGeneratedPassword`. Rejects with `HttpError`.
+   */
   async signIn(site: string, email: string, password: string, code: string): Promise<Token> {
-    const key = browserTokenKey(site, email);
-    const browserToken = readStoredJson("localStorage", key, decodeString);
-    const token = await callApi({ baseUrl: this.baseUrl }, "SignIn", {
-      site,
-      email,
-      password,
-      code,
-      browserToken,
-    });
-    return this.#rememberSignIn(site, email, token);
+    const token = await this.requestToken(site, email, password, code);
+    return token.passwordExpiresAt ? token : this.#rememberSignIn(site, email, token);
+  }
+
+  /** Signs in without storing the token. Rejects with `HttpError`. */
+  requestToken(site: string, email: string, password: string, code: string): Promise<Token> {
+    const browserToken = readStoredJson("localStorage", browserTokenKey(site, email), decodeString);
+    const request = { site, email, password, code, browserToken };
+    return callApi({ baseUrl: this.baseUrl }, "SignIn", request);
+  }
+
+  /** Rejects with `HttpError`. */
+  async replaceGeneratedPassword(first: FirstSignIn, newPassword: string): Promise<void> {
+    const access = { baseUrl: this.baseUrl, token: first.token };
+    const request = { oldPassword: first.password, newPassword };
+    this.#rememberSignIn("", first.email, await callApi(access, "ChangeOwnPassword", request));
+  }
+
+  /** Continues with a new sign-in of the same person. Ends the old one, and all copies of its token. */
+  async replaceSignIn({ token, expiresAt }: Token): Promise<void> {
+    const old = { baseUrl: this.baseUrl, token: await this.getToken() };
+    this.storeToken(token, expiresAt);
+    await callApi(old, "EndOwnSignIn", { signInId: "current" }).catch(() => undefined);
   }
 
   /** Sets a password with the link of an invitation or a reset. Rejects with `HttpError`. */

@@ -54,6 +54,25 @@ it("repeats a call whose token a new password has ended", async () => {
   expect(await answer).toEqual({});
 });
 
+it("asks once for a recent sign-in, and repeats the calls only if it gets one", async () => {
+  const store = await createStore();
+  const demand = Object.assign(new HttpError(403), { reason: "recent_sign_in_required" });
+  const call = vi.fn().mockRejectedValue(demand);
+  store.session.call = call;
+
+  const cancelled = store.call("CreateApiKey", {});
+  await runPendingPromises();
+  store.signInDemand?.finish(false);
+  await expect(cancelled).rejects.toBe(demand);
+
+  const answers = Promise.all([store.call("CreateApiKey", {}), store.call("ExportRecords", {})]);
+  await runPendingPromises();
+  call.mockResolvedValue({});
+  store.signInDemand?.finish(true);
+  expect(await answers).toEqual([{}, {}]);
+  expect(store.signInDemand).toBeUndefined();
+});
+
 it("does not keep Resolve for the next connection", async () => {
   const store = await createStore(alex, [OWN_CHAT]);
   const props = { store, chat: store.chats.open("c1") };

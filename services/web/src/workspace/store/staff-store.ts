@@ -46,6 +46,7 @@ import { applyChangeOfOtherTab } from "./other-tabs";
 import { ReplyOriginals } from "./reply-originals";
 import { getRequestKind, StaffActions } from "./staff-actions";
 import type { StaffSession } from "./staff-session";
+import { extendTokenOnInput } from "./token-extension";
 
 const CONNECTION_WARNING_DELAY_MS = 2_000;
 /** Shorter than the server's `UNDO_TIME`, for which rules on resolve wait. */
@@ -55,6 +56,13 @@ const MAX_SIGN_OUT_DELAY_MS = 2_000;
 interface Toast {
   text: string;
   action?: { label: string; run(): unknown };
+}
+
+/** The server wants a recent sign-in. All calls that need it wait for the same answer. */
+export interface SignInDemand {
+  email: string;
+  isMet: Promise<boolean>;
+  finish(isMet: boolean): void;
 }
 
 export class StaffStore extends ObservableStore {
@@ -105,6 +113,7 @@ export class StaffStore extends ObservableStore {
   hasReconnected = false;
   team: Team | undefined;
   toast: Toast | undefined;
+  signInDemand: SignInDemand | undefined;
   unsavedSettingsCount = 0;
   /** Part of the own picture's address after a change, so that the page loads it again. */
   ownPictureChangedAt = 0;
@@ -146,6 +155,7 @@ export class StaffStore extends ObservableStore {
     const signal = this.ended;
     document.addEventListener("visibilitychange", () => this.#followVisibility(), { signal });
     window.addEventListener("storage", (event) => applyChangeOfOtherTab(this, event), { signal });
+    extendTokenOnInput(session, this.client, signal);
     this.client.outbox.restoreEntries();
     this.originals = new ReplyOriginals(this.client, site, id);
     for (const feature of features) feature.start?.(this);
@@ -202,7 +212,10 @@ export class StaffStore extends ObservableStore {
     navigate(view ? routeHref(["inbox", view, id]) : conversationHref(id));
   }
 
-  /** Rejects with `HttpError`. An expired sign-in leads to the sign-in form. */
+  /**
+   * Rejects with `HttpError`. An expired sign-in leads to the sign-in form. If the call needs a
+   * recent sign-in, it waits for the person to give one, and is then repeated.
+   */
   async call<Name extends MethodName>(
     name: Name,
     request: ApiRequest<Name>,
@@ -213,13 +226,35 @@ export class StaffStore extends ObservableStore {
     try {
       return await this.session.call(name, request);
     } catch (error) {
-      if (!(error instanceof HttpError && error.status === 401)) throw error;
+      if (!(error instanceof HttpError)) throw error;
+      if (error.reason === "recent_sign_in_required") {
+        const hasNewToken = this.session.currentToken !== token;
+        if (hasNewToken || (await this.#demandSignIn(error.details?.email ?? "")))
+          return this.call(name, request);
+      }
+      if (error.status !== 401) throw error;
       // A new password ends the token of a call that is on its way.
       await this.#accountChange;
       if (this.session.currentToken !== token) return this.call(name, request);
       this.session.dropRejectedToken(token);
       throw error;
     }
+  }
+
+  #demandSignIn(email: string): Promise<boolean> {
+    if (this.signInDemand) return this.signInDemand.isMet;
+    let resolve: (isMet: boolean) => void;
+    const isMet = new Promise<boolean>((settle) => {
+      resolve = settle;
+    });
+    const finish = (answer: boolean) => {
+      if (this.signInDemand?.isMet === isMet) this.signInDemand = undefined;
+      this.notifyChange();
+      resolve(answer);
+    };
+    this.signInDemand = { email, isMet, finish };
+    this.notifyChange();
+    return isMet;
   }
 
   /** Shows a toast and gives `undefined` if the action fails. */
@@ -311,6 +346,7 @@ export class StaffStore extends ObservableStore {
   /** Call this when the sign-in has ended. Drafts and unsent messages stay for the next one. */
   close(): void {
     this.#lifetime.abort();
+    this.signInDemand?.finish(false);
     this.client.disconnect();
     this.offerList.clear();
     this.ownStatus.clearChoice();

@@ -1,6 +1,6 @@
 // Reads from a token who is signed in.
 
-import { decodeJson, decodeString, messageDecoder } from "@frontdesk/client/decode";
+import { decodeDouble, decodeJson, decodeString, messageDecoder } from "@frontdesk/client/decode";
 
 const MAX_CLAIMS_LENGTH = 8 * 1024;
 
@@ -9,6 +9,8 @@ const decodeClaims = messageDecoder({
   name: decodeString,
   site: decodeString,
   role: decodeString,
+  iat: decodeDouble,
+  exp: decodeDouble,
 });
 
 /** Only for display: the server checks the token with each call. */

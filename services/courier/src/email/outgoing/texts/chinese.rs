@@ -25,6 +25,8 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reset_subject: "为 {site} 设置新密码",
     reset_text: "链接只能使用一次，24 小时内有效。如果不是您本人申请的，请忽略此邮件，您的密码不会改变。",
     choose_password: "设置密码",
+    security_subject: "{site}：涉及安全的操作",
+    security_text: "有人以管理员身份请求了以下操作。如果这在您的预期之内，则无需处理。否则，请让该用户在所有设备上退出登录、更改密码，并查看列有全部操作的审计日志。",
     health_subject: "{site}：有故障需要处理",
     open_health: "查看处理方法",
     mail_server_is_back: "邮件服务器曾出现故障，现已接受这封邮件。等待中的回复将随后发出。",

@@ -27,6 +27,10 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reset_text: "De link werkt één keer en is 24 uur geldig. Hebt u er niet om gevraagd? Negeer \
         dan deze e-mail. Uw wachtwoord blijft hetzelfde.",
     choose_password: "Wachtwoord kiezen",
+    security_subject: "{site}: activiteit rond beveiliging",
+    security_text: "Iemand heeft deze acties als beheerder aangevraagd. Als u dit verwachtte, \
+        hoeft u niets te doen. Meld die persoon anders op alle apparaten af, laat het \
+        wachtwoord wijzigen en lees het auditlogboek, waarin elke actie staat.",
     health_subject: "{site}: een probleem vraagt uw aandacht",
     open_health: "Bekijk wat u kunt doen",
     mail_server_is_back: "De mailserver werkte niet en heeft deze e-mail nu geaccepteerd. \

@@ -27,6 +27,10 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reset_text: "The link works once and is valid for 24 hours. If you did not ask for it, ignore \
         this email. Your password then stays the same.",
     choose_password: "Choose a password",
+    security_subject: "{site}: activity that concerns security",
+    security_text: "Somebody has asked for these actions as an administrator. If you expected \
+        them, there is nothing to do. Otherwise sign that person out on all devices, \
+        have the password changed, and read the audit log, which lists every action.",
     health_subject: "{site}: a problem needs your attention",
     open_health: "See what to do",
     mail_server_is_back: "The mail server was not working, and has now accepted this email. Waiting replies follow.",

@@ -27,6 +27,11 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reset_text: "Le lien fonctionne une fois et reste valable 24 heures. Si vous ne l’avez pas \
         demandé, ignorez cet e-mail. Votre mot de passe restera le même.",
     choose_password: "Choisir un mot de passe",
+    security_subject: "{site} : activité liée à la sécurité",
+    security_text: "Quelqu’un a demandé ces actions en tant qu’administrateur. Si vous vous y \
+        attendiez, il n’y a rien à faire. Sinon, déconnectez cette personne de tous \
+        ses appareils, faites changer le mot de passe et lisez le journal d’audit, qui \
+        liste chaque action.",
     health_subject: "{site} : un problème demande votre attention",
     open_health: "Voir quoi faire",
     mail_server_is_back: "Le serveur de messagerie était en panne et vient d’accepter cet e-mail. Les réponses en attente suivent.",

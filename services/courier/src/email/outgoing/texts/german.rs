@@ -27,6 +27,11 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reset_text: "Der Link funktioniert einmal und gilt 24 Stunden. Wenn Sie ihn nicht angefordert \
         haben, ignorieren Sie diese E-Mail. Ihr Passwort bleibt dann unverändert.",
     choose_password: "Passwort wählen",
+    security_subject: "{site}: sicherheitsrelevante Aktivität",
+    security_text: "Jemand hat diese Aktionen als Administrator angefordert. Wenn Sie das erwartet \
+        haben, ist nichts zu tun. Andernfalls melden Sie die Person auf allen Geräten \
+        ab, lassen Sie das Passwort ändern und lesen Sie das Audit-Protokoll, das jede \
+        Aktion aufführt.",
     health_subject: "{site}: Eine Störung braucht Ihre Aufmerksamkeit",
     open_health: "Abhilfe ansehen",
     mail_server_is_back: "Der Mailserver war gestört und hat nun diese E-Mail angenommen. Wartende Antworten folgen.",

@@ -28,6 +28,10 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reset_text: "Il link funziona una sola volta ed è valido per 24 ore. Se non lo hai richiesto, \
         ignora questa e-mail. La tua password non cambierà.",
     choose_password: "Scegli una password",
+    security_subject: "{site}: attività relativa alla sicurezza",
+    security_text: "Qualcuno ha richiesto queste azioni come amministratore. Se le aspettavi, non \
+        devi fare nulla. Altrimenti disconnetti quella persona da tutti i dispositivi, \
+        fai cambiare la password e leggi il registro di audit, che elenca ogni azione.",
     health_subject: "{site}: un problema richiede la tua attenzione",
     open_health: "Scopri cosa fare",
     mail_server_is_back: "Il server di posta non funzionava e ora ha accettato questa e-mail. \

@@ -25,6 +25,8 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reset_subject: "{site} のパスワードの再設定",
     reset_text: "リンクは 1 回限り、24 時間有効です。お心当たりがない場合は、このメールを破棄してください。パスワードは変更されません。",
     choose_password: "パスワードを設定する",
+    security_subject: "{site}：セキュリティに関わる操作",
+    security_text: "管理者として次の操作が要求されました。心当たりがあれば対応は不要です。ない場合は、その人をすべての端末からサインアウトさせ、パスワードを変更し、すべての操作が載っている監査ログを確認してください。",
     health_subject: "{site}：対応が必要な問題があります",
     open_health: "対処方法を見る",
     mail_server_is_back: "メールサーバーが復旧し、このメールを受け付けました。保留中の返信は順次送信されます。",

@@ -37,6 +37,8 @@ pub(super) struct EmailTexts {
     pub(super) reset_subject: &'static str,
     pub(super) reset_text: &'static str,
     pub(super) choose_password: &'static str,
+    pub(super) security_subject: &'static str,
+    pub(super) security_text: &'static str,
     pub(super) health_subject: &'static str,
     pub(super) open_health: &'static str,
     pub(super) mail_server_is_back: &'static str,

@@ -27,6 +27,11 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reset_text: "O link funciona uma vez e vale por 24 horas. Se você não o solicitou, ignore este \
         e-mail. Sua senha continuará a mesma.",
     choose_password: "Escolher uma senha",
+    security_subject: "{site}: atividade relacionada à segurança",
+    security_text: "Alguém solicitou estas ações como administrador. Se você as esperava, não \
+        precisa fazer nada. Caso contrário, desconecte essa pessoa de todos os \
+        dispositivos, peça a troca da senha e leia o registro de auditoria, que lista \
+        cada ação.",
     health_subject: "{site}: um problema precisa da sua atenção",
     open_health: "Ver o que fazer",
     mail_server_is_back: "O servidor de e-mail estava com falha e agora aceitou este e-mail. As \

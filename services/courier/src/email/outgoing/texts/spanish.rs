@@ -27,6 +27,11 @@ pub(super) static TEXTS: EmailTexts = EmailTexts {
     reset_text: "El enlace funciona una vez y es válido durante 24 horas. Si no lo ha pedido, ignore \
         este correo. Su contraseña no cambiará.",
     choose_password: "Elegir una contraseña",
+    security_subject: "{site}: actividad relacionada con la seguridad",
+    security_text: "Alguien ha solicitado estas acciones como administrador. Si las esperaba, no \
+        tiene que hacer nada. Si no, cierre la sesión de esa persona en todos los \
+        dispositivos, haga cambiar la contraseña y lea el registro de auditoría, que \
+        recoge cada acción.",
     health_subject: "{site}: un problema requiere su atención",
     open_health: "Ver qué hacer",
     mail_server_is_back: "El servidor de correo fallaba y ya ha aceptado este correo. Las respuestas en espera saldrán ahora.",
