@@ -34,6 +34,7 @@ const WARNINGS_DURING_RESTARTS: &[AllowedWarning] = &[
     ("due to statement timeout", "on a busy machine a commit may take over 3 s; clients retry"),
     ("changes.not_applied", "desk starts later or restarts; the last known settings apply"),
     ("changes.poll_failed", "desk starts later or restarts; the last known settings apply"),
+    ("email.notice_not_queued", "the courier starts later or restarts; the audit log has the call"),
     ("placement.acquire_failed", "the presence group has no leader for a moment"),
     (
         "event=\"cluster.handshake_failed\" error=timed out",

@@ -24,6 +24,10 @@ const UNLIMITED_NETWORKS_SETTING: &str = "gateway.unlimited_networks";
 /// test does the work of many clients from one address.
 pub(crate) fn with_lifted_limits(settings: &[(String, String)]) -> Vec<(String, String)> {
     let mut settings = settings.to_vec();
+    // Otherwise a slow test would get an email that a fast one does not.
+    settings.insert(0, ("courier.security_notice_secs".into(), "86400".into()));
+    // Tests move the clock by days, and keep their tokens.
+    settings.insert(0, ("gateway.recent_sign_in_seconds".into(), "2592000".into()));
     if settings.iter().all(|(name, _)| name != UNLIMITED_NETWORKS_SETTING) {
         settings.push((UNLIMITED_NETWORKS_SETTING.into(), r#"["0.0.0.0/0", "::/0"]"#.into()));
         settings.insert(0, ("gateway.overload_delay_ms".into(), "0".into()));

@@ -150,6 +150,7 @@ async fn recover_account(
     }
     if resets_password {
         let password = desk.accounts.reset_password(&site, email, current_operator()).await?;
+        println!("Sign in with a browser within 7 days, and then choose your own password.");
         println!("New password: {}", password.reveal());
     }
     Ok(())

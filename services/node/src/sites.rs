@@ -76,6 +76,7 @@ async fn create_site(args: &CreateSiteArgs) -> Result<(), SitesError> {
         OutputFormat::Text => {
             println!("Site           {}   (key {})", site.id, site.widget_key);
             println!("Administrator  {admin_email}   (password {password})");
+            println!("Sign in with a browser within 7 days, and then choose your own password.");
             if site.is_further_site {
                 println!("To let it use your mail servers, add its domain to desk.domain_grants.");
             }

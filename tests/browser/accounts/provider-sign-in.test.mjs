@@ -91,6 +91,26 @@ test("a supervisor returns to the wanted page, with the role of the provider's g
   await supervisor.context.close();
 });
 
+test("a person confirms a call in the provider's window, which asks for the password again", async () => {
+  const { page, context } = await signInThroughProvider("lea");
+  await page.locator(".status-button").waitFor();
+  const json = { code: "ERROR_CODE_PERMISSION_DENIED", reason: "recent_sign_in_required" };
+  await page.route("**/v1/customers*", (route) => route.fulfill({ status: 403, json }), { times: 1 });
+  await page.evaluate(() => location.assign("#/customers"));
+
+  const opening = context.waitForEvent("page");
+  await page.getByRole("dialog").getByRole("button", { name: "Sign in with Acme" }).click();
+  const popup = await opening;
+  const repeated = page.waitForResponse((response) => response.url().includes("/v1/customers") && response.ok());
+  await popup.locator("input[name=login]").fill("lea");
+  await popup.locator("input[name=password]").fill("anything");
+  await popup.getByRole("button", { name: "Sign-in" }).click();
+
+  await repeated;
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await context.close();
+});
+
 // The texts for these outcomes are tested in provider-sign-in.test.ts.
 test("a refused person comes back with the reason", async () => {
   const unverified = await signInOverHttp("eve");

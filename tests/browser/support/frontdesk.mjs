@@ -97,6 +97,8 @@ export async function spawnFrontdesk(data, listen, command, log) {
       // All visitors of a test come from one address.
       FRONTDESK_GATEWAY__UNLIMITED_NETWORKS: '["127.0.0.1", "::1"]',
       FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB: "64",
+      // Otherwise a slow test would get an email that a fast one does not.
+      FRONTDESK_COURIER__SECURITY_NOTICE_SECS: "86400",
     },
   });
   createInterface({ input: child.stderr }).on("line", (line) => {

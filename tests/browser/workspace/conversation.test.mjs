@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectEventually, expectGoodPage } from "../support/browser.mjs";
-import { acceptOffer, chooseAction, click, sendAgentMessage, setStatusOnline, signIn } from "../support/user-actions.mjs";
+import { acceptOffer, chooseAction, click, sendAgentMessage, setStatusOnline, signIn, signInOnPage } from "../support/user-actions.mjs";
 import { findComposer, setUpWorkspaceFixture } from "../support/workspace-fixture.mjs";
 
 const fixture = setUpWorkspaceFixture("queues: [{ name: general, offer_timeout: 5m }]");
@@ -95,7 +95,10 @@ test("a collaborator only advises, and a restricted agent loses a conversation w
     const document = JSON.stringify({ agents: [{ email: `${role}@demo.example`, name, role }] });
     const [login] = (await call("ApplyConfiguration", { document })).createdAccounts;
     const user = await fixture.openPage(t);
-    await signIn(user, { workspace: fixture.frontdesk.workspace, loginOf: () => login }, role, "#/inbox/all");
+    await signInOnPage(user, { loginOf: () => login }, role, `${fixture.frontdesk.workspace}#/inbox/all`);
+    await user.page.getByLabel("New password").fill("plum orchard in the rain");
+    await user.page.keyboard.press("Enter");
+    await user.page.locator(".workspace").waitFor();
     return user;
   };
   const findRow = ({ page }) => page.locator(".conversation-row", { hasText: "It crashes" });

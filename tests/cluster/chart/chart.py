@@ -296,7 +296,8 @@ ALL_SETTINGS = {
     },
     "gateway": {
         "visitor_token_seconds": 43200,
-        "agent_token_hours": 6,
+        "agent_idle_minutes": 360,
+        "recent_sign_in_seconds": 600,
         "agent_session_hours": 18,
         "grpc_reflection": True,
         "ping_interval_seconds": 20,
@@ -338,6 +339,7 @@ ALL_SETTINGS = {
     "courier": {
         "check_secs": 20,
         "health_check_secs": 30,
+        "security_notice_secs": 30,
         "public_url": "https://chat.example",
         "smtp_ca_file": "/tls/email/ca.crt",
         "imap_ca_file": "/tls/email/ca.crt",

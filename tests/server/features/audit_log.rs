@@ -102,11 +102,32 @@ async fn sign_ins_and_password_guessing_are_logged() {
             assert!([401, 429].contains(&answer.status.as_u16()), "{}", answer.status);
         }
     }
-    let rejected_entries = wait_for_audit_entries(&server, "rejected_sign_in", 1).await;
-    assert_eq!(rejected_entries.len(), 1, "{rejected_entries:?}");
+    let rejected_entries = wait_for_audit_entries(&server, "rejected_sign_in", 2).await;
+    assert_eq!(rejected_entries.len(), 2, "{rejected_entries:?}");
+    assert_eq!(rejected_entries[1]["details"]["reason"], "wrong_password");
     assert_eq!(rejected_entries[0]["subject"], agent_sign_in["subject"]);
     assert_eq!(rejected_entries[0]["details"]["reason"], "throttled");
     assert_eq!(rejected_entries[0]["actor"]["name"], "unknown person");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn failed_sign_ins_and_denied_calls_are_in_the_log() {
+    let server = TestServer::start().await;
+    let agent = server.agent_account(0);
+    let token = server.sign_in(&agent).await.token;
+    let wrong = json!({ "site": "demo", "email": agent.email, "password": "a wrong password" });
+
+    server.http_client().post_json("/v1/auth:signIn", &wrong).await;
+    for token in [token.as_str(), "nonsense"] {
+        server.caller(token).call_over_http("ListApiKeys", json!({})).await;
+    }
+
+    for event in ["security.sign_in_failed", "security.call_denied", "security.token_rejected"] {
+        let is_its_line = |line: &String| line.contains(event) && line.contains("127.0.0.1");
+        let is_logged = || server.process().output_lines().iter().any(is_its_line);
+        wait_until(event, || async { is_logged().then_some(()) }).await;
+    }
+    assert_eq!(read_audit_log(&server, &["--action", "denied_call"])[0]["subject"], "ListApiKeys");
 }
 
 /// Waits for at least this many entries of an action, because refusals are logged in the

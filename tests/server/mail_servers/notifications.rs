@@ -77,3 +77,22 @@ async fn rejected_address_of_an_agent_shows_in_health() {
         || async { (sam.list_broken_names().await == ["unknown@shop.test"]).then_some(()) };
     wait_until("Health names the address", is_named).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn administrators_hear_of_a_new_key_and_a_new_webhook() {
+    let mail_server = MailServer::start().await;
+    let options = ServerOptions::default()
+        .with_setting("courier.smtp_url", mail_server.smtp_url())
+        .with_setting("courier.security_notice_secs", 0);
+    let server = options.start_server().await;
+
+    server.run_ctl(&["bots", "create", "Thief"]);
+    let about_key = mail_server.wait_for_emails("supervisor", 1).await.remove(0);
+    server
+        .apply_document("webhooks: [{ name: crm, url: 'https://a.test', only_from_rules: true }]");
+    let emails = mail_server.wait_for_emails("supervisor", 2).await;
+
+    assert!(about_key.contains("create_api_key"), "{about_key}");
+    assert!(emails.iter().any(|raw| raw.contains("change webhooks")), "{emails:?}");
+    assert!(mail_server.read_mailbox("agent").is_empty());
+}

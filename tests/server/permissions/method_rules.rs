@@ -2,7 +2,7 @@
 //! a rule opens a method to more callers, or hides it from the audit log, without a decision here.
 
 use frontdesk_desk_rpc::api_methods::ApiMethod;
-use frontdesk_proto::v1::{ApiKeyScope, Callers};
+use frontdesk_proto::v1::{ApiKeyScope, Callers, Sensitivity};
 use frontdesk_tests::caller::all_methods;
 use http::Method;
 use prost_reflect::MessageDescriptor;
@@ -122,6 +122,22 @@ fn site_wide_scopes_open_only_their_own_methods() {
     ] {
         assert_only(names, |method| method.rules.scope() == scope);
     }
+}
+
+#[test]
+fn changes_by_administrators_need_a_recent_sign_in() {
+    // Nothing may delay somebody who takes an intruder's access away.
+    let removing = "SignOutAccount RevokeApiKey RemoveIdentitySecret";
+    // None of them gives access, sends data to a new place, or destroys any that cannot come back.
+    let harmless = "EmailPasswordLink PreviewImport ResumeImport CancelImport SendTestEmail \
+        TestMailbox TestChannel TestModel SetBuiltInModel SetModelBudget TryRules RebuildIndexes \
+        TestWebhook RetryWebhook ReplayWebhook SkipWebhook CrawlWebsite RemoveWebsite";
+
+    assert_only(&format!("{removing} {harmless}"), |method| {
+        method.rules.callers() == Callers::Administrators
+            && method.verb != Method::GET
+            && method.rules.sensitivity() == Sensitivity::Unspecified
+    });
 }
 
 #[test]

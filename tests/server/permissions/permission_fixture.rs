@@ -128,7 +128,9 @@ impl PermissionFixture {
     pub(super) async fn read_new_audit_actions(&mut self) -> Vec<String> {
         let entries = self.auditor.call(ListAuditEntriesRequest::default()).await.entries;
         let known = std::mem::replace(&mut self.newest_audit_entry, entries[0].id.clone());
-        entries.into_iter().take_while(|entry| entry.id != known).map(|e| e.action).collect()
+        let actions = entries.into_iter().take_while(|entry| entry.id != known).map(|e| e.action);
+        // Any method may be denied, whatever its audit rule says.
+        actions.filter(|action| action != "denied_call").collect()
     }
 
     /// A new visitor's conversation with the agent.

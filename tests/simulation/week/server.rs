@@ -74,6 +74,7 @@ impl ServerDisk {
                 "public_url": "https://desk.shop.example",
                 "smtp_url": "smtp://localhost",
                 "imap_url": "imap://support:secret@localhost/INBOX",
+                "security_notice_secs": 30 * DAY,
                 "trust_authentication_results": true,
             }))?,
         };
@@ -89,7 +90,8 @@ impl ServerDisk {
             "token_keys": [{ "kid": "week", "secret": secret }],
             "unlimited_networks": ["0.0.0.0/0"],
             "visitor_token_seconds": 30 * DAY,
-            "agent_token_hours": 30 * 24,
+            "agent_idle_minutes": 30 * 24 * 60,
+            "recent_sign_in_seconds": 30 * DAY,
             "agent_session_hours": 30 * 24,
         }))?;
         let (gateway, router) = Gateway::start_without_listener(settings, deps)?;

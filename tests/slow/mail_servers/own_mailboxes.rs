@@ -333,3 +333,21 @@ async fn key_connects_no_mailbox_that_could_get_password_links() {
 
     assert_round_trip(&key, BILLING).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn password_link_leaves_through_the_operators_server_and_not_the_teams_mailbox() {
+    let (provider, operator) = tokio::join!(start_strict_mail_server(), MailServer::start());
+    let options = local_options().with_setting("courier.smtp_url", operator.smtp_url());
+    let server = options.start_server().await;
+    server
+        .supervisor()
+        .await
+        .call_json("ConnectMailbox", provider.connection_request(SUPPORT))
+        .await;
+
+    let email = server.supervisor_account().email;
+    server.stranger().call_json("RequestPasswordReset", json!({ "email": email })).await;
+
+    operator.wait_for_emails("supervisor", 1).await;
+    assert!(provider.read_mailbox("supervisor").is_empty());
+}

@@ -34,7 +34,9 @@ pub(super) async fn answer_call(
     request: Vec<u8>,
 ) -> Result<CallAnswer, CallRejection> {
     let origin = match &call {
-        AdmittedCall::SignedIn(call) => Some((call.gateway.clone(), call.peer, call.caller().clone())),
+        AdmittedCall::SignedIn(call) => {
+            Some((call.gateway.clone(), call.peer, call.caller().clone()))
+        }
         AdmittedCall::Public(_) => None,
     };
 

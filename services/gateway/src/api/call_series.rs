@@ -43,7 +43,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn series_lasts_until_it_pauses() {
         let series = CallSeries::default();
-        let key = CallSeriesKey { account: Uuid::nil(), signed_in_at_millis: 2, service: "a".into() };
+        let key =
+            CallSeriesKey { account: Uuid::nil(), signed_in_at_millis: 2, service: "a".into() };
         let continues = |key: &CallSeriesKey| series.continue_series(key, Duration::MAX);
         assert!(!continues(&key));
 

@@ -35,7 +35,9 @@ pub(super) async fn record_rejected_call(
     // A token lacks the address, which the client needs to sign in again.
     if is_sign_in_old {
         let account = gateway.deps.find_account(&caller.site, author.id).await.ok().flatten();
-        rejection.details.extend(account.map(|account| ("email".to_owned(), account.email.clone())));
+        rejection
+            .details
+            .extend(account.map(|account| ("email".to_owned(), account.email.clone())));
     }
     if gateway.security_log.admit_audit_entry(caller.id) {
         let details = json!({ "reason": rejection.reason.unwrap_or("not_allowed") });

@@ -38,7 +38,7 @@ pub(super) async fn call(
     send_request(fixture, verb.parse().unwrap(), path, &headers, body.to_owned()).await
 }
 
-fn sample_route(method: &ApiMethod) -> String {
+pub(super) fn sample_route(method: &ApiMethod) -> String {
     let parts = method.http_path.split(['{', '}']).enumerate();
     let path: String = parts.map(|(n, part)| if n % 2 == 0 { part } else { "1" }).collect();
     format!("{} {path}", method.verb)

@@ -116,7 +116,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn flood_fills_no_log_and_one_network_hides_no_other() {
         let log = SecurityLog::default();
-        let admit = |event, network: u32| log.admit_line(event, IpAddr::from(network.to_be_bytes()));
+        let admit =
+            |event, network: u32| log.admit_line(event, IpAddr::from(network.to_be_bytes()));
 
         assert_eq!((0..1_000).filter_map(|_| admit("a", 0)).count(), 20);
         assert_eq!(admit("a", 1), Some(980));

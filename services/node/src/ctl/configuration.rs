@@ -42,6 +42,9 @@ fn print_applied_changes(answer: &v1::ApplyConfigurationResponse, dry_run: bool)
     for account in &answer.created_accounts {
         println!("  secret password of {}   {}", account.email, account.password);
     }
+    if !answer.created_accounts.is_empty() {
+        println!("  people must sign in with a browser within 7 days, and then choose their own");
+    }
 
     let version = answer.version;
     let changes = match answer.changes.len() {

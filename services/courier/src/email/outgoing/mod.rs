@@ -1,6 +1,8 @@
 //! Sends email: unread answers, transcripts, emails of rules, and links for the staff. `plan.rs`
 //! decides what is sent.
 
+#[cfg(test)]
+mod account_email_tests;
 mod addressed_mailbox;
 mod conversation_emails;
 mod dev_mailbox;

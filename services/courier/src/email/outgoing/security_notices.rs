@@ -82,17 +82,19 @@ impl SecurityNotices {
 
     pub(super) async fn send_when_due(&self, mailer: &Mailer) {
         loop {
-            let next_due = self.waiting.lock().front().map(|notice| notice.due_at);
-            let Some(due_at) = next_due else {
-                self.notice_added.notified().await;
-                continue;
-            };
+            self.send_next_notice(mailer).await;
+        }
+    }
 
-            sleep_until(due_at).await;
-            let due = self.waiting.lock().pop_front();
-            if let Some(notice) = due {
-                notice.send_to_all(mailer).await;
-            }
+    /// If no notice waits, this only waits for one to be added.
+    pub(super) async fn send_next_notice(&self, mailer: &Mailer) {
+        let next_due = self.waiting.lock().front().map(|notice| notice.due_at);
+        let Some(due_at) = next_due else { return self.notice_added.notified().await };
+
+        sleep_until(due_at).await;
+        let due = self.waiting.lock().pop_front();
+        if let Some(notice) = due {
+            notice.send_to_all(mailer).await;
         }
     }
 }

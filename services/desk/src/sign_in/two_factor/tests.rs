@@ -20,6 +20,7 @@ frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     each_code_works_once,
     guesses_are_delayed_on_all_desks,
     password_link_needs_the_two_factor,
+    only_two_factor_protects_a_leaders_link_from_colleagues,
     unreadable_secret_fails_closed_until_reset,
 );
 
@@ -129,6 +130,20 @@ async fn password_link_needs_the_two_factor(store: &mut TestDeskStore) {
     assert_eq!(use_link(EMAIL, "").await, Err(Missing));
     assert_eq!(sign_in(&desk, &codes[0], 90).await, Ok(vec![]), "the password has stayed");
     assert_eq!(use_link(EMAIL, &codes[1]).await, Ok(vec![]));
+}
+
+async fn only_two_factor_protects_a_leaders_link_from_colleagues(store: &mut TestDeskStore) {
+    let (desk, _, _) = set_up(store).await;
+    let site = demo_site_id();
+    let kim = desk.store.find_account_by_email(&site, EMAIL).await.unwrap().unwrap();
+    let role = frontdesk_core::principal::UserRole::Administrator;
+    desk.store.change_account(AgentAccount { role, ..kim }).await.unwrap();
+
+    for (email, is_needed) in
+        [("supervisor@demo.example", true), ("agent@demo.example", false), (EMAIL, false)]
+    {
+        assert_eq!(desk.needs_private_link(&site, email).await, Ok(is_needed), "{email}");
+    }
 }
 
 async fn unreadable_secret_fails_closed_until_reset(store: &mut TestDeskStore) {

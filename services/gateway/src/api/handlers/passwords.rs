@@ -15,8 +15,12 @@ use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_desk_rpc::api_keys::hash_secret;
 use frontdesk_desk_rpc::convert::password_link_to_proto;
 use frontdesk_desk_rpc::outgoing_email::PasswordLinkEmail;
-use frontdesk_desk_rpc::people::{PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, VerifiedAccount};
-use frontdesk_desk_rpc::sign_in::{SignInTimeAndAddress, TwoFactorProof, TwoFactorRejection, TwoFactorStep};
+use frontdesk_desk_rpc::people::{
+    PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, VerifiedAccount,
+};
+use frontdesk_desk_rpc::sign_in::{
+    SignInTimeAndAddress, TwoFactorProof, TwoFactorRejection, TwoFactorStep,
+};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 

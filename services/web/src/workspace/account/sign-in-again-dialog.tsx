@@ -89,7 +89,7 @@ interface ProviderButtonProps {
 }
 
 function ProviderButton({ store, label, start, onDone, onProblem }: ProviderButtonProps) {
-  const attempt = useRef<AbortController>();
+  const attempt = useRef<AbortController>(null);
   useEffect(() => () => attempt.current?.abort(), []);
   const signIn = async () => {
     attempt.current?.abort();
