@@ -92,7 +92,10 @@ async fn administrators_hear_of_a_new_key_and_a_new_webhook() {
         .apply_document("webhooks: [{ name: crm, url: 'https://a.test', only_from_rules: true }]");
     let emails = mail_server.wait_for_emails("supervisor", 2).await;
 
-    assert!(about_key.contains("create_api_key"), "{about_key}");
-    assert!(emails.iter().any(|raw| raw.contains("change webhooks")), "{emails:?}");
+    assert!(ReadEmail::parse(&about_key).text.contains("create_api_key: Thief"), "{about_key}");
+    assert!(
+        emails.iter().any(|raw| ReadEmail::parse(raw).text.contains("change webhooks")),
+        "{emails:?}"
+    );
     assert!(mail_server.read_mailbox("agent").is_empty());
 }

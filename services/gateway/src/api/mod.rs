@@ -8,9 +8,10 @@
 //!
 //! For each call, `calls` checks the caller and the budget. `answering` then rejects unknown
 //! fields, demands a recent sign-in for a sensitive method (`sensitive_calls`), writes the audit
-//! entry, and forwards the request unchanged to a desk, with the one call of `DeskApi`.
-//! The desk finds the handler by the type of the request, in the folder of its
-//! feature. The gateway answers a method itself only if `handlers` has it. A live frame and the
+//! entry, and forwards the request unchanged to a desk, with the one call of `DeskApi`. The desk
+//! finds the handler by the type of the request, in the folder of its feature.
+//!
+//! The gateway answers a method itself only if `handlers` has it. A live frame and the
 //! method for the same change share their commands, access check and audit entry
 //! (`live/requests/conversation_editor.rs`).
 //!

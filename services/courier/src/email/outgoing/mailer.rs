@@ -215,7 +215,7 @@ impl Mailer {
         email: AdmittedEmail,
         draft: EmailDraft,
     ) -> Result<(), EmailFailure> {
-        let may_use_mailbox = !(draft.is_about_account && self.has_operator_server());
+        let may_use_mailbox = !(draft.is_about_account && self.has_operator_server(site));
         let mut composed = self.compose_email(site, &email, draft).await?;
         let message = composed.to_mime_message().map_err(EmailFailure::Rejected)?;
         let SentEmailRecord { conversation, at, .. } = email.record;
@@ -274,8 +274,12 @@ impl Mailer {
         Err(EmailFailure::Deferred(words))
     }
 
-    pub(super) fn has_operator_server(&self) -> bool {
+    /// Whether the operator's server can send as the site's sender.
+    pub(super) fn has_operator_server(&self, site: &SiteConfig) -> bool {
+        let grants = &self.context.settings.domain_grants;
+        let sender = site.email.sender_address.as_ref();
         !matches!(self.transport, EmailTransport::Missing)
+            && sender.is_some_and(|from| site.may_use_domain(from.domain(), grants))
     }
 
     /// `None` for the operator's server.

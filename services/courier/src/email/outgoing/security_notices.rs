@@ -51,7 +51,8 @@ impl SecurityNotices {
         call: SensitiveCall,
     ) -> Result<(), ApiError> {
         let site = mailer.load_site(site).await?;
-        let has_server = mailer.has_operator_server() || site.first_sending_mailbox().is_some();
+        let has_server =
+            mailer.has_operator_server(&site) || site.first_sending_mailbox().is_some();
         if !has_server || site.email.sender_address.is_none() {
             return Ok(());
         }
@@ -115,7 +116,7 @@ impl WaitingNotice {
 
     async fn send_to_one(&self, mailer: &Mailer, to: EmailAddress) -> Result<(), EmailFailure> {
         // One of the calls may have given the mailbox its new password.
-        let site = if mailer.has_operator_server() {
+        let site = if mailer.has_operator_server(&self.site) {
             self.site.clone()
         } else {
             mailer.load_site(&self.site.id).await?

@@ -161,7 +161,7 @@ impl Mailer {
         link: PasswordLinkEmail,
     ) -> Result<(), EmailFailure> {
         let site = self.load_site(site).await?;
-        self.check_link_stays_private(&site.id, link.to.as_str()).await?;
+        self.check_link_stays_private(&site, link.to.as_str()).await?;
         let email = self.admit_staff_email(&site, link.to.clone(), EmailClass::Staff).await?;
         self.send_staff_email(&site, email, self.draft_password_link(&site, &link)?).await
     }
@@ -195,7 +195,7 @@ impl Mailer {
         let to = request.to.clone();
         // Admitted first, because a new link ends the previous one.
         let email = self.admit_staff_email(&site, to.clone(), EmailClass::PasswordReset).await?;
-        self.check_link_stays_private(&site.id, &account.email).await?;
+        self.check_link_stays_private(&site, &account.email).await?;
         let token = build_password_token(&rand::random());
         let purpose = LinkPurpose::Reset;
         let hash = Sha256::digest(token.as_bytes()).into();
@@ -208,10 +208,11 @@ impl Mailer {
 
     async fn check_link_stays_private(
         &self,
-        site: &SiteId,
+        site: &SiteConfig,
         email: &str,
     ) -> Result<(), EmailFailure> {
-        if !self.has_operator_server() && self.context.desk.needs_private_link(site, email).await? {
+        let uses_mailbox = site.email.sender_address.is_some() && !self.has_operator_server(site);
+        if uses_mailbox && self.context.desk.needs_private_link(&site.id, email).await? {
             return Err(EmailFailure::Rejected(LINK_NOT_PRIVATE.into()));
         }
         Ok(())
