@@ -6,7 +6,6 @@ use crate::attachments::{MAX_LISTED_ATTACHMENTS, add_checked_record};
 use crate::conversation_links::{load_conversation_link, store_conversation_link};
 use crate::identity_secrets::{delete_identity_secret, store_identity_secret};
 use crate::inbox::build_inbox_push;
-use crate::sign_in::without_site::MAX_TRIED_ACCOUNTS;
 use crate::standalone_desk::StandaloneDesk;
 use crate::validate;
 use frontdesk_core::ids::{
@@ -239,9 +238,7 @@ impl Desk for StandaloneDesk {
     }
 
     async fn list_accounts_with_email(&self, email: &str) -> Result<Vec<AgentAccount>, ApiError> {
-        let email = validate::normalize_email(email).unwrap_or_default();
-        let accounts = self.store.list_accounts_with_email(&email, MAX_TRIED_ACCOUNTS).await;
-        Ok(accounts?.into_iter().map(|(account, _)| account).collect())
+        self.sign_ins.list_tried_accounts(email).await
     }
 
     async fn create_conversation_link(

@@ -70,6 +70,16 @@ impl SignIns {
             .await?)
     }
 
+    /// The accounts that a sign-in with this address and without a site would try.
+    pub(crate) async fn list_tried_accounts(
+        &self,
+        email: &str,
+    ) -> Result<Vec<AgentAccount>, ApiError> {
+        let email = validate::normalize_email(email).unwrap_or_default();
+        let accounts = self.store.list_accounts_with_email(&email, MAX_TRIED_ACCOUNTS).await?;
+        Ok(accounts.into_iter().map(|(account, _)| account).collect())
+    }
+
     /// Strangers must not lock the owner out. Only the account that knows the network is tried, so
     /// an account in one site gives no further guesses in another.
     fn find_site_that_knows_network(
