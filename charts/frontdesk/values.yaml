@@ -312,7 +312,7 @@ settings:
   queueing: {}
   # -- `[routing]`: `reconcile_secs`.
   routing: {}
-  # -- `[desk]`: limits for sign-ins, the cost of a password hash, `relay` with `urls`, and `erasure_log` with `s3` or `folder`. Without `erasure_log`, the bucket for files keeps the ids of erasures.
+  # -- `[desk]`: limits for sign-ins, the cost of a password hash, `relay` with `urls`, `virus_scanner` as `HOST:PORT`, and `erasure_log` with `s3` or `folder`. Without `erasure_log`, the bucket for files keeps the ids of erasures.
   desk: {}
   # -- `[courier]`: `public_url` for links and channels (by default the first host of `routes`), the networks that webhooks and models may be in, `check_secs`.
   courier: {}

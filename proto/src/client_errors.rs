@@ -11,6 +11,9 @@ use tonic::{Code, Status};
 
 pub use frontdesk_schema::grpc_retry::{OVERLOADED_REASON, grpc_retry_delay};
 
+/// The reason of `Unavailable` for a file that waits for the virus scanner.
+pub const SCAN_PENDING_REASON: &str = "scan_pending";
+
 /// Longest `Error.message`, in bytes.
 const MAX_ERROR_MESSAGE_BYTES: usize = 500;
 
@@ -47,7 +50,11 @@ pub fn error_to_client_error(error: &ApiError) -> v1::Error {
         conversation_id: String::new(),
         reason: match error {
             ApiError::VisitorBlocked => "visitor_blocked".into(),
-            ApiError::Unavailable { reason, .. } if reason == OVERLOADED_REASON => reason.clone(),
+            ApiError::Unavailable { reason, .. }
+                if reason == OVERLOADED_REASON || reason == SCAN_PENDING_REASON =>
+            {
+                reason.clone()
+            }
             ApiError::InvalidState(cause) if cause == UNSEEN_MESSAGE => "unseen_messages".into(),
             ApiError::InvalidValue(problem) | ApiError::Conflict(problem) => problem.code.clone(),
             _ => String::new(),

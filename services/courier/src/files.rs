@@ -10,6 +10,8 @@ use frontdesk_core::files::file_type::FileTypeDetector;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState, SiteConfig};
+use frontdesk_desk_rpc::checked_attachments::require_allowed_file;
+use frontdesk_desk_rpc::desk::find_attachment_patiently;
 use frontdesk_desk_store::attachments::measure_file_operation;
 use frontdesk_rpc::{ApiError, with_deadline};
 use futures::TryStreamExt as _;
@@ -161,11 +163,15 @@ pub(crate) async fn store_file(
         .map(|()| uploaded)
 }
 
+/// Fails unless the virus scanner allows the file. `is_file_withheld` recognises these errors.
 pub(crate) async fn read_file(
     context: &CourierContext,
     site: &SiteId,
     id: AttachmentId,
 ) -> Result<Bytes, ApiError> {
+    let checked = find_attachment_patiently(&*context.desk, site, id).await?;
+    require_allowed_file(checked.ok_or_else(|| ApiError::NotFound("file".into()))?.verdict)?;
+
     let away = || ApiError::unavailable("the attachment store is unavailable");
     let reading = async {
         let body = context.files.open_file(site, id).await.map_err(|_| away())?;

@@ -2,9 +2,9 @@
 //! uploaded files, and the audit log. It also computes statistics of a site's conversations, and
 //! erases the data of visitors.
 //!
-//! The layers, lowest first: `store` and `site_records`; `feature_deps`, `api` and `feature`;
-//! `task_queue`; the folders of features; `standalone_desk`, `service` and `gateway_calls`, which
-//! assemble them.
+//! The layers, lowest first: `store`, `virus_scanner` and `site_records`; `feature_deps`, `api` and
+//! `feature`; `task_queue`; the folders of features; `standalone_desk`, `service` and
+//! `gateway_calls`, which assemble them.
 //!
 //! A desk is built in three steps. `StandaloneDesk` needs only the database, so the operator's
 //! commands use it too. `ConnectedDesk` adds the parts that need the engine, and can answer the
@@ -102,6 +102,7 @@ mod test_chats;
 #[cfg(test)]
 mod tests;
 mod validate;
+mod virus_scanner;
 mod visitor_data;
 mod voice_calls;
 mod webhooks;

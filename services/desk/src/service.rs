@@ -1,8 +1,7 @@
 //! Implements the trait `Desk`: each RPC goes to its feature.
 
 use crate::api_keys::unknown_key_error;
-use crate::attachments::store::AttachmentListQuery;
-use crate::attachments::{MAX_LISTED_ATTACHMENTS, add_checked_record};
+use crate::attachments::{add_checked_record, find_checked_attachment};
 use crate::conversation_links::{load_conversation_link, store_conversation_link};
 use crate::identity_secrets::{delete_identity_secret, store_identity_secret};
 use crate::inbox::build_inbox_push;
@@ -29,6 +28,7 @@ use frontdesk_desk_core::notifications::NotificationState;
 use frontdesk_desk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_desk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_desk_rpc::api_keys::{ApiKeyWithAccount, SentApiKey};
+use frontdesk_desk_rpc::checked_attachments::CheckedAttachment;
 use frontdesk_desk_rpc::desk::{AttachmentFilter, Desk, RoomChanges};
 use frontdesk_desk_rpc::incoming_email::KeptOutSources;
 use frontdesk_desk_rpc::people::{PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome};
@@ -394,8 +394,7 @@ impl Desk for StandaloneDesk {
         previous_state: AttachmentState,
     ) -> Result<(), ApiError> {
         validate::check_file_name(&record.file_name)?;
-        let advanced = self.store.advance_attachment_record(record, previous_state).await;
-        Ok(advanced?)
+        Ok(self.store.advance_attachment_record(record, previous_state).await?)
     }
 
     async fn find_attachment_record(
@@ -406,18 +405,20 @@ impl Desk for StandaloneDesk {
         Ok(self.store.find_attachment_record(site, id).await?)
     }
 
+    async fn find_checked_attachment(
+        &self,
+        site: &SiteId,
+        id: AttachmentId,
+    ) -> Result<Option<CheckedAttachment>, ApiError> {
+        Ok(find_checked_attachment(&self.records, site, id).await?)
+    }
+
     async fn list_attachment_records(
         &self,
         site: &SiteId,
         filter: AttachmentFilter,
     ) -> Result<Vec<AttachmentRecord>, ApiError> {
-        let query = match filter {
-            AttachmentFilter::InConversation(id) => AttachmentListQuery::InConversation(id),
-            AttachmentFilter::UploadedBefore(at) => {
-                AttachmentListQuery::UploadedBefore(at, MAX_LISTED_ATTACHMENTS)
-            }
-        };
-        Ok(self.store.list_attachment_records(site, query).await?)
+        Ok(self.store.list_attachment_records(site, filter.into()).await?)
     }
 
     async fn remove_attachment_records(

@@ -30,6 +30,9 @@ pub struct DeskSettings {
     pub erasure_log: ErasureLogSettings,
     /// Seconds between two searches for expired data, from 1 to 3,600.
     pub retention_check_secs: u64,
+    /// A virus scanner that speaks the protocol of `clamd`, as `HOST:PORT` or as the path of its
+    /// socket, such as `/run/clamav/clamd.ctl`. Without it, files are not scanned.
+    pub virus_scanner: Option<String>,
 }
 
 impl Default for DeskSettings {
@@ -43,6 +46,7 @@ impl Default for DeskSettings {
             relay: RelaySettings::default(),
             erasure_log: ErasureLogSettings::default(),
             retention_check_secs: 3_600,
+            virus_scanner: None,
         }
     }
 }

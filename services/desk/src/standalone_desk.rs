@@ -12,6 +12,7 @@ use crate::settings::{DeskSettings, RelaySettings};
 use crate::setup::SiteSetup;
 use crate::sign_in::SignIns;
 use crate::site_records::SiteRecords;
+use crate::virus_scanner::ClamdAddress;
 use derive_more::Deref;
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_desk_store::erasure_log::ErasureLog;
@@ -37,9 +38,10 @@ pub struct StandaloneDesk {
 }
 
 impl StandaloneDesk {
-    /// Fails for the settings of calls and passwords that `new` rejects.
+    /// Fails for the settings of calls, passwords and the virus scanner that `new` rejects.
     pub async fn check_settings(settings: &DeskSettings) -> Result<(), DeskError> {
         settings.relay.to_checked().map_err(DeskError::Invalid)?;
+        parse_scanner_address(settings)?;
         PasswordChecker::new(settings).await.map(drop)
     }
 
@@ -52,7 +54,8 @@ impl StandaloneDesk {
         let erasure_log =
             settings.erasure_log.open_log().map_err(DeskError::Invalid)?.map(Arc::new);
         let passwords = Arc::new(PasswordChecker::new(settings).await?);
-        let records = Arc::new(SiteRecords::new(database));
+        let scanner = parse_scanner_address(settings)?;
+        let records = Arc::new(SiteRecords::new(database).with_virus_scanner(scanner));
 
         let documents = Arc::new(SiteDocuments::new(
             records.clone(),
@@ -95,4 +98,9 @@ impl StandaloneDesk {
             erasure_log,
         })
     }
+}
+
+fn parse_scanner_address(settings: &DeskSettings) -> Result<Option<ClamdAddress>, DeskError> {
+    let address = settings.virus_scanner.as_deref().map(ClamdAddress::from_setting);
+    address.transpose().map_err(DeskError::Invalid)
 }

@@ -199,6 +199,7 @@ pub(crate) fn load_settings_over(
     settings.courier.limits = settings.gateway.limits.clone();
     settings.courier.domain_grants.clone_from(&settings.desk.domain_grants);
     settings.courier.attachment_max_bytes = settings.gateway.attachment_max_bytes;
+    settings.gateway.scans_files = settings.desk.virus_scanner.is_some();
     if let Some(listen) = args.listen {
         settings.gateway.listen = listen;
     }

@@ -221,6 +221,26 @@ spec:
     - ports:
         {{- include "frontdesk.egressPorts" (list .egress.oidcPorts $.Values.settings.gateway.oidc.issuer) | nindent 8 }}
 {{- end }}
+{{- $scanner := get $.Values.settings.desk "virus_scanner" }}
+{{- if and $scanner (not (hasPrefix "/" $scanner)) }}
+---
+# Out of desks, besides: the virus scanner, wherever it is.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "frontdesk.name" (list $ "out-scanner") }}
+  labels:
+    {{- include "frontdesk.labels" (list $ "out-scanner") | nindent 4 }}
+  {{- include "frontdesk.annotations" (list $) }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "frontdesk.selectorOfRole" (list $ "desk") | nindent 6 }}
+  policyTypes: [Egress]
+  egress:
+    - ports:
+        {{- include "frontdesk.egressPorts" (list list $scanner) | nindent 8 }}
+{{- end }}
 {{- with include "frontdesk.bucketPorts" $ }}
 ---
 # Out of gateways, desks and couriers, besides: the object store, wherever it is.

@@ -209,6 +209,11 @@ export class Conversation extends Observable {
     return this.host.files.downloadAttachment(attachmentId);
   }
 
+  /** Asks the virus scanner about a file, if `welcome.scansFiles` is true. Rejects with `HttpError`. */
+  fetchFileVerdict(attachmentId: string): Promise<FileVerdict> {
+    return this.host.files.fetchVerdict(attachmentId);
+  }
+
   /** Downloads the whole chat. Rejects with `HttpError`. */
   transcript(format: "text" | "json" = "text"): Promise<Blob> {
     return this.host.files.downloadTranscript(this.#id, format);

@@ -24,6 +24,7 @@ use frontdesk_core::time::Millis;
 use frontdesk_desk_core::channels::{
     ChannelHistory, DeliveryRecord, DeliveryStep, PlannedPart, PlannedPartContent, match_template,
 };
+use frontdesk_desk_rpc::checked_attachments::is_file_withheld;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::EventPageQuery;
 use frontdesk_telemetry::metric_catalog;
@@ -293,12 +294,18 @@ impl Channel {
                 let link = build_action_link(context, conversation, ask_seq)?;
                 PartContent::Text(format!("{text}\n{link}").trim_start().into())
             }
-            PlannedPartContent::File(file) => PartContent::File(OutgoingFile {
-                name: file.name.to_string(),
-                media_type: file.media_type.to_string(),
-                bytes: read_file(context, site, file.id).await?,
-                url: link(file.id),
-            }),
+            PlannedPartContent::File(file) => match read_file(context, site, file.id).await {
+                // The link works once the scanner allows the file, so later replies need not wait.
+                Err(error) if is_file_withheld(&error) => {
+                    PartContent::Text(format!("{}\n{}", file.name, link(file.id)))
+                }
+                bytes => PartContent::File(OutgoingFile {
+                    name: file.name.to_string(),
+                    media_type: file.media_type.to_string(),
+                    bytes: bytes?,
+                    url: link(file.id),
+                }),
+            },
             PlannedPartContent::Template(filled) => {
                 choose_template(self.list_templates().await?, &filled)?
             }

@@ -15,6 +15,7 @@ use frontdesk_core::principal::ParticipantKind;
 use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_core::models::{ModelCaller, ModelJob};
 use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::checked_attachments::is_scan_pending;
 use frontdesk_desk_rpc::model_calls::metrics::measure_model_call;
 use frontdesk_desk_rpc::model_calls::speech::request_transcription;
 use frontdesk_macros::async_impl;
@@ -80,7 +81,11 @@ impl VoiceJob {
             let call = with_deadline(DEADLINE, "speech model", self.transcribe_file(batch, file));
             let words = match call.await {
                 Ok(words) => words,
-                Err(error) if error.is_retryable() && batch.attempts < MAX_RETRIES => {
+                // Waiting for the virus scanner costs no call of the model, so it has no limit.
+                Err(error)
+                    if is_scan_pending(&error)
+                        || error.is_retryable() && batch.attempts < MAX_RETRIES =>
+                {
                     // The next attempt pays again.
                     let (speaker, cost) = speaker_and_cost(batch, file);
                     self.context.budgets.refund_budget(Resource::TranscribedBytes, &speaker, cost);

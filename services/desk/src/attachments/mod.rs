@@ -1,18 +1,22 @@
-//! The records of uploaded files.
+//! The records of uploaded files, and the verdicts of the virus scanner about them.
 
 mod erasure;
+#[cfg(test)]
+mod scan_tests;
+mod scans;
 pub(crate) mod store;
 #[cfg(test)]
 pub(crate) mod store_tests;
 mod sweep;
 
 pub(crate) use erasure::{delete_all_files, delete_files_and_records, list_conversation_files};
-pub(crate) use store::MAX_LISTED_ATTACHMENTS;
+pub(crate) use scans::find_checked_attachment;
 
 use crate::feature::Feature;
 use crate::store::DeskStore;
 use crate::validate;
 use erasure::erase_files;
+use frontdesk_core::format::DataFormat;
 use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
 use frontdesk_desk_store::desk::{CustomerExport, FeatureTables, PersonalData};
 use frontdesk_rpc::ApiError;
@@ -20,9 +24,12 @@ use frontdesk_store::schema;
 use store::AttachmentListQuery;
 
 pub(crate) const FEATURE: Feature = Feature {
-    tables: FeatureTables { schema: Some(schema!("attachments")), personal_data: PERSONAL_DATA },
+    tables: FeatureTables {
+        schema: Some(schema!("attachments", "2-add-verdict.sql" => DataFormat::FIRST)),
+        personal_data: PERSONAL_DATA,
+    },
     handlers: &[],
-    jobs: &[sweep::file_sweep_job],
+    jobs: &[sweep::file_sweep_job, scans::virus_scan_job],
 };
 
 const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {

@@ -4,6 +4,8 @@ use crate::store::DeskStore;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
+use frontdesk_desk_core::virus_scans::FileScan;
+use frontdesk_desk_rpc::desk::AttachmentFilter;
 use frontdesk_desk_store::desk::{Row, StoreResult, as_list, as_name, confirm_if_unanswered};
 use frontdesk_desk_store::sql;
 
@@ -11,7 +13,7 @@ use frontdesk_desk_store::sql;
 const REMOVALS_PER_TRANSACTION: usize = 100;
 
 const SELECT_OF_SITE: &str = "SELECT id, site, conversation, name, media_type, size, created_at,
-    state, is_from_staff FROM attachments WHERE site = $1";
+    state, is_from_staff, verdict, scanned_at FROM attachments WHERE site = $1";
 
 /// Maximum number of attachments in one list of old ones.
 pub(crate) const MAX_LISTED_ATTACHMENTS: u32 = 500;
@@ -25,6 +27,17 @@ pub(crate) enum AttachmentListQuery {
     UploadedBefore(Timestamp, u32),
     /// Like `UploadedBefore`, without the files that were sent or are being sent.
     UnsentBefore(Timestamp, u32),
+}
+
+impl From<AttachmentFilter> for AttachmentListQuery {
+    fn from(filter: AttachmentFilter) -> Self {
+        match filter {
+            AttachmentFilter::InConversation(id) => Self::InConversation(id),
+            AttachmentFilter::UploadedBefore(at) => {
+                Self::UploadedBefore(at, MAX_LISTED_ATTACHMENTS)
+            }
+        }
+    }
 }
 
 impl DeskStore {
@@ -85,6 +98,32 @@ impl DeskStore {
         self.fetch_optional(sql!("{SELECT_OF_SITE} AND id = $2", site, id), read_record).await
     }
 
+    pub(super) async fn find_attachment_with_scan(
+        &self,
+        site: &SiteId,
+        id: AttachmentId,
+    ) -> StoreResult<Option<(AttachmentRecord, FileScan)>> {
+        let select = sql!("{SELECT_OF_SITE} AND id = $2", site, id);
+        self.fetch_optional(select, read_record_with_scan).await
+    }
+
+    /// Does nothing if the file was removed meanwhile.
+    pub(super) async fn record_attachment_scan(
+        &self,
+        site: &SiteId,
+        id: AttachmentId,
+        scan: FileScan,
+    ) -> StoreResult<()> {
+        let update = sql!(
+            "UPDATE attachments SET verdict = $3, scanned_at = $4 WHERE site = $1 AND id = $2",
+            site,
+            id,
+            as_name(&scan.verdict),
+            scan.at,
+        );
+        self.execute(update).await
+    }
+
     pub(crate) async fn list_attachment_records(
         &self,
         site: &SiteId,
@@ -132,6 +171,11 @@ impl DeskStore {
         }
         Ok(())
     }
+}
+
+fn read_record_with_scan(row: &mut Row) -> StoreResult<(AttachmentRecord, FileScan)> {
+    let record = read_record(row)?;
+    Ok((record, FileScan { verdict: row.read_name()?, at: row.read()? }))
 }
 
 fn read_record(row: &mut Row) -> StoreResult<AttachmentRecord> {

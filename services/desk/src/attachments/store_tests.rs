@@ -6,6 +6,7 @@ use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::AttachmentRecord;
 use frontdesk_desk_core::site::AttachmentState::{Discarded, Pending, Sending, Sent, Uploaded};
+use frontdesk_desk_core::virus_scans::{FileScan, FileVerdict};
 use frontdesk_desk_store::conformance::desk::{HARD_TO_ENCODE_TEXTS, add_sites};
 use frontdesk_desk_store::desk::DeskStoreError;
 use frontdesk_store::conformance::sample_data::site_id;
@@ -17,6 +18,7 @@ frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     attachment_records_are_listed_and_removed,
     attachment_record_advances_only_from_expected_state,
     attachment_lists_depend_on_state,
+    verdict_outlasts_a_change_of_state,
     rejection_leaves_a_file_to_the_sweep_unless_two_messages_name_it,
 );
 
@@ -206,4 +208,21 @@ async fn failed_removal_can_be_repeated_and_leaves_no_name() {
     assert_eq!(desk.remove_attachment_records(&record.site, &[record.id]).await, Ok(()));
     assert_eq!(desk.find_attachment_record(&record.site, record.id).await, Ok(None));
     assert!(!desk.any_sqlite_file_contains(&record.file_name));
+}
+
+async fn verdict_outlasts_a_change_of_state(desk: &mut TestDeskStore) {
+    add_sites(desk, &["one"]).await;
+    let sent = sample_attachment_record("one", 1);
+    let uploaded = AttachmentRecord { state: Uploaded, ..sent.clone() };
+    desk.add_attachment_record(uploaded.clone()).await.unwrap();
+    let unscanned = FileScan { verdict: FileVerdict::Waiting, at: Timestamp::ZERO };
+    let found = desk.find_attachment_with_scan(&sent.site, sent.id).await;
+    assert_eq!(found, Ok(Some((uploaded, unscanned))));
+
+    let scan = FileScan { verdict: FileVerdict::Infected, at: Timestamp::from_millis(5) };
+    desk.record_attachment_scan(&sent.site, sent.id, scan).await.unwrap();
+    desk.advance_attachment_record(sent.clone(), Uploaded).await.unwrap();
+
+    let found = desk.find_attachment_with_scan(&sent.site, sent.id).await;
+    assert_eq!(found, Ok(Some((sent, scan))));
 }

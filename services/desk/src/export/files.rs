@@ -1,10 +1,12 @@
 //! Reads the attachments and pictures of an export in parts.
 
 use crate::api::ApiCall;
+use crate::attachments::find_checked_attachment;
 use crate::error::DeskError;
 use crate::import::audit_once_an_hour;
 use frontdesk_core::ids::AttachmentId;
 use frontdesk_desk_core::images::ImageKey;
+use frontdesk_desk_rpc::checked_attachments::require_allowed_file;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use futures::TryStreamExt as _;
@@ -24,8 +26,8 @@ pub(super) async fn export_file(
     }
 
     let id: AttachmentId = request.file_id.parse()?;
-    let record = call.desk.store.find_attachment_record(call.site(), id).await?;
-    record.filter(|record| record.state.is_available()).ok_or(NO_FILE)?;
+    let file = find_checked_attachment(&call.desk, call.site(), id).await?.ok_or(NO_FILE)?;
+    require_allowed_file(file.verdict)?;
     let away = || ApiError::unavailable("the attachment store is unavailable");
     let mut body =
         call.files.open_file(call.site(), id).await.map_err(|_| away())?.ok_or(NO_FILE)?;

@@ -9,15 +9,18 @@ use crate::api::{ApiCall, FeatureHandlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::site_records::SiteRecords;
+use bytes::Bytes;
 use cleaning::clean_image;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::images::{ImageId, ImageKey, MAX_IMAGE_BYTES};
+use frontdesk_desk_rpc::checked_attachments::require_allowed_file;
 use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::v1;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_store::schema;
 use sha2::{Digest as _, Sha256};
+use std::time::Duration;
 
 pub(crate) const FEATURE: Feature = Feature {
     tables: FeatureTables { schema: Some(schema!("images")), personal_data: &[] },
@@ -29,6 +32,8 @@ pub(crate) const FEATURE: Feature = Feature {
 const UNUSED_IMAGE_LIFETIME: Millis = Millis::from_mins(30 * 24 * 60);
 /// The pictures of an article, in all its languages, are unused until it is saved.
 const MAX_UNUSED_IMAGES: usize = 200;
+/// The call that uploads an image has 5 s.
+const SCAN_DEADLINE: Duration = Duration::from_secs(3);
 
 pub(crate) async fn store_uploaded_image(
     desk: &SiteRecords,
@@ -44,7 +49,7 @@ pub(crate) async fn store_image_up_to(
     site: &SiteId,
     content: Vec<u8>,
 ) -> Result<ImageId, DeskError> {
-    let content = clean_image(content, max_bytes)?;
+    let content = clean_and_scan_image(desk, content, max_bytes).await?;
     let hash = Sha256::digest(&content);
     let id = ImageId(hash.iter().take(16).fold(0, |id, byte| id << 8 | u128::from(*byte)));
     let stored = desk.store.find_site(site).await?.ok_or(DeskError::NotFound("site"))?;
@@ -65,8 +70,23 @@ pub(crate) async fn store_agent_picture(
     desk.store.find_account(site, agent).await?.ok_or(DeskError::NotFound("account"))?;
     let key = ImageKey::AgentPicture(agent);
     let Some(content) = content else { return Ok(desk.store.remove_image(site, key).await?) };
-    let content = clean_image(content, MAX_IMAGE_BYTES)?;
+    let content = clean_and_scan_image(desk, content, MAX_IMAGE_BYTES).await?;
     Ok(desk.store.put_image(site, key, content, SystemClock.now()).await?)
+}
+
+/// Anybody may load an image, and browsers cache it. So it is scanned before it is stored, unlike an
+/// attachment. While the scanner is down, the uploader gets an error and still has the image.
+async fn clean_and_scan_image(
+    desk: &SiteRecords,
+    content: Vec<u8>,
+    max_bytes: usize,
+) -> Result<Vec<u8>, DeskError> {
+    let content = clean_image(content, max_bytes)?;
+    if let Some(scanner) = &desk.virus_scanner {
+        let verdict = scanner.scan_bytes(Bytes::copy_from_slice(&content), SCAN_DEADLINE).await;
+        require_allowed_file(verdict)?;
+    }
+    Ok(content)
 }
 
 pub(crate) async fn sweep_unused_images(

@@ -1,4 +1,5 @@
-//! The layer below all features: the store, cached sites and accounts, and the audit log.
+//! The layer below all features: the store, cached sites and accounts, the audit log and the virus
+//! scanner.
 
 mod audit_log;
 mod cached_reads;
@@ -8,6 +9,7 @@ pub(crate) use audit_log::site_change_audit_entry;
 
 use crate::error::DeskError;
 use crate::store::DeskStore;
+use crate::virus_scanner::{ClamdAddress, VirusScanner};
 use cached_reads::CachedReads;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
@@ -18,11 +20,21 @@ use std::sync::Arc;
 pub struct SiteRecords {
     pub(crate) store: DeskStore,
     pub(crate) cached: CachedReads,
+    pub(crate) virus_scanner: Option<VirusScanner>,
 }
 
 impl SiteRecords {
     pub(crate) fn new(database: DeskDatabase) -> Self {
-        Self { cached: CachedReads::new(database.clone().into()), store: database.into() }
+        Self {
+            cached: CachedReads::new(database.clone().into()),
+            store: database.into(),
+            virus_scanner: None,
+        }
+    }
+
+    pub(crate) fn with_virus_scanner(mut self, address: Option<ClamdAddress>) -> Self {
+        self.virus_scanner = address.map(|address| VirusScanner::new(address, self.store.clone()));
+        self
     }
 
     pub(crate) async fn find_site_config(

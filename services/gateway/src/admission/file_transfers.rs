@@ -5,6 +5,7 @@ use crate::admission::limiter::LimitPermit;
 use crate::deps::{FileChunks, with_deadline};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_desk_core::site::AttachmentRecord;
+use frontdesk_desk_rpc::checked_attachments::{CheckedAttachment, require_allowed_file};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
@@ -33,12 +34,13 @@ impl DownloadPlace {
     }
 }
 
-/// `None` when the file has been deleted.
+/// `None` when the file has been deleted. Fails unless the virus scanner allows the file.
 pub(crate) async fn open_attachment(
     shared: &AdmissionState,
-    record: &AttachmentRecord,
+    file: &CheckedAttachment,
 ) -> Result<Option<FileChunks<'static>>, ApiError> {
-    let opening = shared.deps.blobs.open_file(&record.site, record.id);
+    require_allowed_file(file.verdict)?;
+    let opening = shared.deps.blobs.open_file(&file.record.site, file.record.id);
     with_deadline(OPEN_FILE_DEADLINE, "attachment storage", opening).await
 }
 

@@ -89,11 +89,26 @@ paths:
   /v1/attachments/{id}:
     get:
       summary: Downloads a file
+      description: >-
+        If the server has a virus scanner, a file that waits for its verdict is answered with 503 and
+        the reason `scan_pending`. A blocked one is answered with 409, and the reason `file_infected`
+        or `file_unscannable`.
       security: *bearer
+      parameters:
+        - name: verdict
+          in: query
+          description: With any value, asks for the verdict of the virus scanner instead of the file.
+          schema: {type: string}
       responses:
         "200":
-          description: The file. Browsers save it and never display it.
-          content: {application/octet-stream: {}}
+          description: The file, which browsers save and never display, or its verdict.
+          content:
+            application/octet-stream: {}
+            application/json:
+              schema:
+                type: object
+                properties:
+                  verdict: {type: string, enum: [allowed, waiting, infected, unscannable]}
   /v1/conversations/{id}/transcript:
     get:
       summary: Returns a whole conversation as the caller may see it

@@ -11,6 +11,7 @@ use axum::http::{Method, StatusCode, header};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::virus_scans::FileVerdict;
 use frontdesk_desk_fakes::{AGENT_EMAIL, PASSWORD, SITE_KEY};
 use frontdesk_fakes::test_agent_id;
 use frontdesk_proto::v1::{self, client_frame::Request as Ask};
@@ -205,6 +206,34 @@ async fn uploaded_file_is_served_as_a_download() {
     assert_eq!(send_get(&fixture, &file, &[]).await.status, StatusCode::UNAUTHORIZED);
     let evil = [("authorization", token.as_str()), ("origin", "https://evil.example")];
     assert_eq!(send_get(&fixture, &file, &evil).await.status, StatusCode::FORBIDDEN);
+}
+
+#[tokio::test]
+async fn file_without_a_good_verdict_is_withheld() {
+    let fixture = GatewayFixture::start().await;
+    let (token, id) = start_conversation(&fixture).await;
+    let path = format!("/v1/conversations/{id}/attachments");
+    let headers = [("authorization", token.as_str()), ("x-file-name", "bill.txt")];
+    let up = send_request(&fixture, Method::POST, &path, &headers, "12 EUR").await;
+    let file = format!("/v1/attachments/{}", up.json()["id"].as_str().unwrap());
+    let question = format!("{file}?verdict");
+    let stranger = format!("Bearer {}", fixture.new_visitor_token());
+
+    for (verdict, name, status, reason) in [
+        (FileVerdict::Waiting, "waiting", StatusCode::SERVICE_UNAVAILABLE, "scan_pending"),
+        (FileVerdict::Infected, "infected", StatusCode::CONFLICT, "file_infected"),
+        (FileVerdict::Unscannable, "unscannable", StatusCode::CONFLICT, "file_unscannable"),
+    ] {
+        *fixture.desk.file_verdict.lock() = Some(verdict);
+
+        let down = send_get(&fixture, &file, &headers).await;
+        assert_eq!(down.status, status);
+        assert_eq!(down.json()["reason"], reason);
+        assert_eq!(send_get(&fixture, &question, &headers).await.json()["verdict"], name);
+        let foreign = send_get(&fixture, &question, &[("authorization", &stranger)]).await;
+        assert_eq!(foreign.status, StatusCode::NOT_FOUND);
+    }
+    assert!(fixture.desk.audit_entries().is_empty());
 }
 
 #[tokio::test]

@@ -84,6 +84,9 @@ pub struct GatewaySettings {
     pub grpc_reflection: bool,
     /// Turns on the demo shop at `/demo/`. `frontdesk dev` always has one.
     pub demo: Option<DemoSettings>,
+    /// Lets pages ask for the verdicts of files. It follows from `desk.virus_scanner`.
+    #[serde(skip)]
+    pub scans_files: bool,
     /// Opens `/mailbox/`. Only `frontdesk dev` sets it, and only without an SMTP server.
     #[serde(skip)]
     pub mailbox_key: Option<String>,
@@ -119,6 +122,7 @@ impl Default for GatewaySettings {
             loopback_origins: false,
             grpc_reflection: false,
             demo: None,
+            scans_files: false,
             mailbox_key: None,
             demo_shop_seed: None,
         }

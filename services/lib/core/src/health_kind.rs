@@ -47,6 +47,7 @@ pub enum HealthKind {
     Push,
     Backup,
     Retention,
+    VirusScanner,
     Flood,
 }
 

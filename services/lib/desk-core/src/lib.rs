@@ -46,6 +46,7 @@ pub mod site;
 pub mod sorted_questions;
 pub mod statistics;
 pub mod team_roster;
+pub mod virus_scans;
 pub mod visited_pages;
 pub mod voice_calls;
 pub mod webhooks;

@@ -3,6 +3,7 @@
 use frontdesk_rpc::role_calls;
 
 use crate::api_keys::{ApiKeyWithAccount, SentApiKey};
+use crate::checked_attachments::CheckedAttachment;
 use crate::incoming_email::KeptOutSources;
 use crate::people::{PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome};
 use crate::sign_in::{
@@ -28,6 +29,7 @@ use frontdesk_desk_core::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_desk_core::notifications::NotificationState;
 use frontdesk_desk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_desk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
+use frontdesk_desk_core::virus_scans::FileVerdict;
 use frontdesk_proto::v1;
 use frontdesk_rpc::calls::{CallRoute, CallTarget};
 use frontdesk_runtime::changes::{
@@ -340,6 +342,13 @@ role_calls! {
         async fn find_attachment_record(&site: SiteId, id: AttachmentId) -> Option<AttachmentRecord>
             => any_desk_route();
 
+        /// For a caller that wants to hand out the bytes. `None` unless the file is complete. If it
+        /// has no verdict yet, this starts its scan and waits a moment.
+        async fn find_checked_attachment(
+            &site: SiteId,
+            id: AttachmentId,
+        ) -> Option<CheckedAttachment> => any_desk_route();
+
         async fn list_attachment_records(
             &site: SiteId,
             filter: AttachmentFilter,
@@ -366,4 +375,22 @@ impl HasChangeFeed for WithDeadlines {
     fn change_feed(&self) -> &ChangeFeed {
         self.0.change_feed()
     }
+}
+
+/// Like `find_checked_attachment`, for work in the background, which can wait several times as long
+/// for a scan. While the scanner is down, the desk answers at once, and so does this.
+pub async fn find_attachment_patiently(
+    desk: &dyn Desk,
+    site: &SiteId,
+    id: AttachmentId,
+) -> Result<Option<CheckedAttachment>, frontdesk_rpc::ApiError> {
+    const MAX_REPETITIONS: usize = 6;
+    let mut found = desk.find_checked_attachment(site, id).await?;
+    for _ in 0..MAX_REPETITIONS {
+        if found.as_ref().is_none_or(|file| file.verdict != FileVerdict::Waiting) {
+            break;
+        }
+        found = desk.find_checked_attachment(site, id).await?;
+    }
+    Ok(found)
 }

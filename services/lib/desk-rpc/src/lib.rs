@@ -11,6 +11,7 @@ pub mod api_keys;
 pub mod api_methods;
 pub mod assistant;
 pub mod channels;
+pub mod checked_attachments;
 pub mod convert;
 pub mod desk;
 pub mod desk_api;

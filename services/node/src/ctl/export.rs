@@ -145,6 +145,10 @@ impl FolderExport<'_> {
                     self.progress.suspend(|| eprintln!("{url} no longer exists on the server"));
                     return Ok(());
                 }
+                Err(status) if status.code() == Code::FailedPrecondition => {
+                    self.progress.suspend(|| eprintln!("{url} is left out: {}", status.message()));
+                    return Ok(());
+                }
                 part => part?,
             };
             content.extend(part.content);

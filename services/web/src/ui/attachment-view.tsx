@@ -1,9 +1,10 @@
 // An attachment in a message: a picture, a recording or a file to download. All are downloaded with
 // a token; pictures and recordings are then shown from memory.
 
-import type { Attachment } from "@frontdesk/client";
-import { DownloadIcon, FileIcon, PlayIcon } from "lucide-preact";
+import type { Attachment, FileVerdict } from "@frontdesk/client";
+import { DownloadIcon, FileIcon, PlayIcon, ShieldAlertIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
+import { type FetchVerdict, followVerdict } from "./file-verdict";
 import { formatFileSize } from "./format";
 import { saveBlob } from "./save-blob";
 
@@ -18,12 +19,23 @@ interface AttachmentViewProps {
   /** The button's label, which contains the file name. */
   label: string;
   downloadFile(attachmentId: string): Promise<Blob>;
+  /** Absent if the server has no virus scanner. */
+  fetchVerdict: FetchVerdict | undefined;
+  /** Why a file cannot be downloaded. */
+  verdictTexts: Record<Exclude<FileVerdict, "allowed">, string>;
   /** Without it, a click on a picture downloads the file. */
   enlargePicture?(url: string): void;
 }
 
 export function AttachmentView(props: AttachmentViewProps) {
-  const { attachment, language, label, downloadFile, enlargePicture } = props;
+  const { attachment, language, label, downloadFile, fetchVerdict, enlargePicture } = props;
+  const [scanned, setScanned] = useState<FileVerdict>();
+  useEffect(
+    () => fetchVerdict && followVerdict(attachment.id, fetchVerdict, setScanned),
+    [attachment.id, fetchVerdict],
+  );
+  // Until the first answer the file looks as usual, so that a clean one does not flicker.
+  const verdict = fetchVerdict ? scanned : "allowed";
   const [failed, setFailed] = useState(false);
   const name = attachment.name || "file";
   const type = attachment.mediaType ?? "";
@@ -36,6 +48,16 @@ export function AttachmentView(props: AttachmentViewProps) {
       .then((blob) => saveBlob(blob, name))
       .catch(() => setFailed(true));
   };
+  if (verdict && verdict !== "allowed")
+    return (
+      <div class="attachment" data-verdict={verdict}>
+        <div class="attachment-file">
+          {verdict === "waiting" ? <FileIcon /> : <ShieldAlertIcon />}
+          <span class="file-name truncated">{name}</span>
+        </div>
+        <p class="attachment-verdict">{props.verdictTexts[verdict]}</p>
+      </div>
+    );
   return (
     <div class="attachment">
       {isHeldBack && (
@@ -48,7 +70,7 @@ export function AttachmentView(props: AttachmentViewProps) {
           <PlayIcon />
         </button>
       )}
-      {!isHeldBack && (kind || PICTURE_TYPES.has(type)) && (
+      {verdict && !isHeldBack && (kind || PICTURE_TYPES.has(type)) && (
         <AttachmentMedia
           id={attachment.id}
           name={name}

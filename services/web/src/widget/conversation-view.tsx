@@ -93,6 +93,8 @@ function VisitorMessageBubble({ line, store }: { line: MessageLine; store: Panel
             language={language}
             label={fillPlaceholders(texts.downloadFile, { name: attachment.name ?? "" })}
             downloadFile={store.downloadFile}
+            fetchVerdict={store.desk.state.welcome?.scansFiles ? store.fetchFileVerdict : undefined}
+            verdictTexts={{ waiting: texts.fileWaiting, infected: texts.fileInfected, unscannable: texts.fileUnscannable }}
           />
         ))}
       </div>

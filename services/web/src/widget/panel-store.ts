@@ -13,6 +13,7 @@ import { methods } from "@frontdesk/client/api";
 import { ConnectionWarning } from "../ui/connection-warning";
 import { ObservableStore } from "../ui/observable-store";
 import type { MessageLine } from "../ui/thread-lines";
+import type { FetchVerdict } from "../ui/file-verdict";
 import { UploadList } from "../ui/uploads";
 import { type ArticleName, findArticleName } from "./help/article-html";
 import type { AcceptedInvitation, WidgetHost } from "./loader-contract";
@@ -319,6 +320,9 @@ export class PanelStore extends ObservableStore {
 
   readonly downloadFile = (attachmentId: string): Promise<Blob> =>
     this.chat?.download(attachmentId) ?? Promise.reject(new Error("no chat"));
+
+  readonly fetchFileVerdict: FetchVerdict = (attachmentId) =>
+    this.chat?.fetchFileVerdict(attachmentId) ?? Promise.reject(new Error("no chat"));
 
   close(): void {
     this.#unsubscribeFromClient();

@@ -10,7 +10,9 @@ use frontdesk_desk_core::identity::open_sign_ins::SignInId;
 use frontdesk_desk_core::inbox::{IndexedRow, ListChanges, ListCursor, ListedPhase, RowSlice};
 use frontdesk_desk_core::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_desk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
+use frontdesk_desk_core::virus_scans::FileVerdict;
 use frontdesk_desk_rpc::api_keys::{ApiKeyWithAccount, SentApiKey};
+use frontdesk_desk_rpc::checked_attachments::CheckedAttachment;
 use frontdesk_desk_rpc::desk::{AttachmentFilter, Desk};
 use frontdesk_desk_rpc::desk_api::{DeskApi, ForwardedAnswer, ForwardedCall, ListEntry};
 use frontdesk_desk_rpc::list_requests::micros_to_proto;
@@ -36,6 +38,8 @@ pub struct FakeDesk {
     /// The attempts to sign in that a provider has verified.
     pub provider_sign_ins: Mutex<Vec<ProviderSignIn>>,
     pub attachments: Mutex<BTreeMap<AttachmentId, AttachmentRecord>>,
+    /// The verdict of every file. They are allowed without one.
+    pub file_verdict: Mutex<Option<FileVerdict>>,
     /// The conversations of every export.
     pub exported_conversations: Mutex<Vec<ConversationId>>,
     /// Each of these calls of the public API has got an empty answer.
@@ -288,6 +292,20 @@ impl Desk for FakeDesk {
     ) -> Result<Option<AttachmentRecord>, ApiError> {
         let find = || self.attachments.lock().get(&id).filter(|file| file.site == *site).cloned();
         self.answer("find_attachment_record", find).await
+    }
+
+    async fn find_checked_attachment(
+        &self,
+        site: &SiteId,
+        id: AttachmentId,
+    ) -> Result<Option<CheckedAttachment>, ApiError> {
+        let find = || {
+            let record = self.attachments.lock().get(&id).cloned();
+            let record = record.filter(|file| file.site == *site && file.state.is_available())?;
+            let verdict = self.file_verdict.lock().unwrap_or(FileVerdict::Allowed);
+            Some(CheckedAttachment { record, verdict })
+        };
+        self.answer("find_checked_attachment", find).await
     }
 
     async fn list_attachment_records(

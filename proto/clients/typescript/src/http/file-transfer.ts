@@ -16,6 +16,9 @@ const UPLOAD_STALL_TIMEOUT_MS = 60_000;
 const RETRY_WAIT_MS = 1_000;
 const HTTP_UNAUTHORIZED = 401;
 
+/** What the server's virus scanner says. Only an allowed file can be downloaded. */
+export type FileVerdict = "allowed" | "waiting" | "infected" | "unscannable";
+
 type HeaderValues = Record<string, string>;
 
 /** Moves files. Each call is retried after temporary errors, and rejects with `Rejected`. */
@@ -51,7 +54,13 @@ export class FileTransfer {
   }
 
   downloadAttachment(attachmentId: string): Promise<Blob> {
-    return this.#download(`${this.#baseUrl}/v1/attachments/${encodeURIComponent(attachmentId)}`);
+    return this.#download(this.#attachmentUrl(attachmentId));
+  }
+
+  /** Only worth asking if `welcome.scansFiles` is true. */
+  async fetchVerdict(attachmentId: string): Promise<FileVerdict> {
+    const answer = await this.#download(`${this.#attachmentUrl(attachmentId)}?verdict`);
+    return JSON.parse(await answer.text()).verdict;
   }
 
   /** The text format writes times in `timeZone`, an IANA name such as `Asia/Kolkata`. */
@@ -62,6 +71,10 @@ export class FileTransfer {
   ): Promise<Blob> {
     const query = `format=${format}&time_zone=${encodeURIComponent(timeZone)}`;
     return this.#download(`${this.#conversationUrl(conversationId)}/transcript?${query}`);
+  }
+
+  #attachmentUrl(attachmentId: string): string {
+    return `${this.#baseUrl}/v1/attachments/${encodeURIComponent(attachmentId)}`;
   }
 
   #conversationUrl(conversationId: string): string {

@@ -29,6 +29,7 @@ use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::rules::fill_in_name;
 use frontdesk_desk_core::email::EmailClass;
 use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::checked_attachments::is_file_withheld;
 use frontdesk_rpc::ApiError;
 
 /// A page has at most 200 events and about 256 KiB.
@@ -228,27 +229,31 @@ impl ConversationEmails<'_> {
         Ok(Some(if own.is_empty() { escape_markdown(&writer.name) } else { own }))
     }
 
-    /// Attaches the files that fit. Each other one gets a link that opens only this file.
+    /// Attaches the files that fit and that the virus scanner allows. Each other one gets a link that
+    /// opens only this file, and only with the scanner's consent. So an outage of the scanner holds
+    /// up no email.
     async fn add_files(&self, draft: &mut EmailDraft, events: &[Event]) -> Result<(), ApiError> {
         let context = &self.mailer.context;
         let mut room = MAX_ATTACHED_BYTES;
         for event in events {
             let EventBody::Message { attachments, .. } = &event.body else { continue };
             for file in attachments {
-                let Some(rest) = room.checked_sub(file.size) else {
-                    let path = build_emailed_file_path(context, &self.site.id, file.id);
-                    let url = self.mailer.public_link(&path)?;
-                    draft
-                        .content
-                        .linked_files
-                        .push(LinkedFile { name: file.name.to_string(), url });
-                    continue;
-                };
-                match read_file(context, &self.site.id, file.id).await {
-                    Err(ApiError::NotFound(_)) => continue,
-                    bytes => draft.answer.files.push((file.clone(), Vec::from(bytes?))),
+                if let Some(rest) = room.checked_sub(file.size) {
+                    match read_file(context, &self.site.id, file.id).await {
+                        Ok(bytes) => {
+                            draft.answer.files.push((file.clone(), Vec::from(bytes)));
+                            room = rest;
+                            continue;
+                        }
+                        Err(ApiError::NotFound(_)) => continue,
+                        Err(error) if is_file_withheld(&error) => {}
+                        Err(error) => return Err(error),
+                    }
                 }
-                room = rest;
+
+                let path = build_emailed_file_path(context, &self.site.id, file.id);
+                let url = self.mailer.public_link(&path)?;
+                draft.content.linked_files.push(LinkedFile { name: file.name.to_string(), url });
             }
         }
         Ok(())

@@ -11,6 +11,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::messages::markdown_to_html;
+use frontdesk_desk_rpc::checked_attachments::is_file_withheld;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::EventPageQuery;
 use frontdesk_runtime::tasks::spawn_blocking;
@@ -51,6 +52,7 @@ pub(super) async fn load_forwarded_html(
 
         let stored = match read_file(context, &side.site, file).await {
             Err(ApiError::NotFound(_)) => continue,
+            Err(error) if is_file_withheld(&error) => continue,
             bytes => bytes?,
         };
         let Some(rest) = room.checked_sub(stored.len()) else { continue };

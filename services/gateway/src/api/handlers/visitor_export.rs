@@ -10,7 +10,8 @@ use frontdesk_core::conversation::{ConversationSummary, EventBody};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
-use frontdesk_desk_rpc::desk::AttachmentFilter;
+use frontdesk_desk_core::virus_scans::FileVerdict;
+use frontdesk_desk_rpc::desk::{AttachmentFilter, find_attachment_patiently};
 use frontdesk_proto::convert::{event_from_proto, summary_to_conversation_state};
 use frontdesk_proto::v1::{self, ExportCustomerPage};
 use frontdesk_rpc::ApiError;
@@ -190,13 +191,21 @@ async fn send_conversation_pages(
     Ok(())
 }
 
-/// Sends a file's description, and then one page for each chunk of the file store.
+/// Sends a file's description, and then one page for each chunk of the file store. A file that the
+/// virus scanner has blocked gets only its description.
 async fn send_file_pages(
     shared: &ApiState,
     file: AttachmentRecord,
     pages: &ExportPageSender,
 ) -> Result<(), ApiError> {
-    let chunks = open_attachment(shared, &file).await?;
+    let checked = find_attachment_patiently(&*shared.deps.desk, &file.site, file.id).await?;
+    let chunks = match checked {
+        // A file that still waits fails the export, because the export would look complete.
+        Some(checked) if matches!(checked.verdict, FileVerdict::Allowed | FileVerdict::Waiting) => {
+            open_attachment(shared, &checked).await?
+        }
+        _ => None,
+    };
     let attachment = Some(attachment_to_proto(file));
     send(pages, ExportCustomerPage { attachment, ..Default::default() }).await?;
     let Some(mut chunks) = chunks else { return Ok(()) };

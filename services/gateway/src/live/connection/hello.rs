@@ -162,6 +162,7 @@ pub(super) async fn open_connection(
         resumed_conversations,
         agent_state: agent_view.as_ref().map(agent_view_to_agent_state),
         max_file_bytes: u32::try_from(settings.attachment_max_bytes).unwrap_or(u32::MAX),
+        scans_files: settings.scans_files,
         ..site_fields
     }));
     tracing::debug!(%connection, client = hello.client_name, "client connection opened");

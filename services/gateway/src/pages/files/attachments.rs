@@ -11,7 +11,7 @@ use crate::pages::files::upload_body::UploadBody;
 use crate::pages::state::PagesState;
 use axum::Extension;
 use axum::body::Body;
-use axum::extract::{Path, State};
+use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use frontdesk_core::conversation::EventBody;
@@ -23,6 +23,7 @@ use frontdesk_core::principal::Principal;
 use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
+use frontdesk_desk_rpc::checked_attachments::require_allowed_file;
 use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::EventPageQuery;
@@ -75,19 +76,21 @@ pub(crate) async fn serve_linked_file(
     id: AttachmentId,
 ) -> Result<Response, HttpError> {
     let not_found = || ApiError::NotFound("link".into());
-    let record = shared.deps.desk.find_attachment_record(site, id);
-    let record =
-        record.await?.filter(|record| record.state.is_available()).ok_or_else(not_found)?;
+    let file = shared.deps.desk.find_checked_attachment(site, id).await?.ok_or_else(not_found)?;
+    require_allowed_file(file.verdict)?;
+    let record = &file.record;
     let requester = requester.with_conversation(record.conversation);
     let place = DownloadPlace::reserve(shared, &requester)?;
     shared.limiter.spend(Resource::DownloadBytes, &requester, record.size_bytes.into())?;
-    let chunks = open_attachment(shared, &record).await?.ok_or_else(not_found)?;
-    Ok((Extension(place), download_headers(&record)?, Body::from_stream(chunks)).into_response())
+    let chunks = open_attachment(shared, &file).await?.ok_or_else(not_found)?;
+    Ok((Extension(place), download_headers(record)?, Body::from_stream(chunks)).into_response())
 }
 
+/// With `?verdict`, the same readers get the verdict of the virus scanner instead of the file.
 pub(crate) async fn serve_attachment_download(
     State(shared): State<Arc<PagesState>>,
     Path(id): Path<String>,
+    Query(query): Query<Vec<(String, String)>>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
@@ -95,8 +98,9 @@ pub(crate) async fn serve_attachment_download(
         authenticate_participant(&shared, peer, &headers, ApiKeyScope::Read).await?;
     let id: AttachmentId = id.parse()?;
     let not_found = || ApiError::NotFound(format!("attachment {id}"));
-    let record = shared.deps.desk.find_attachment_record(&principal.site, id).await?;
-    let record = record.filter(|record| record.state.is_available()).ok_or_else(not_found)?;
+    let file = shared.deps.desk.find_checked_attachment(&principal.site, id).await?;
+    let file = file.ok_or_else(not_found)?;
+    let record = &file.record;
     scope.check_conversation(record.conversation).map_err(|_| not_found())?;
 
     let summary = load_readable_summary(&shared.deps, &principal, record.conversation).await;
@@ -107,9 +111,16 @@ pub(crate) async fn serve_attachment_download(
     })?;
     let requester = peer.signed_in_requester(&principal).with_conversation(record.conversation);
     let place = DownloadPlace::reserve(&shared, &requester)?;
-    if !may_read_file(&shared, &principal, &requester, &record).await? {
+    if !may_read_file(&shared, &principal, &requester, record).await? {
         return Err(not_found().into());
     }
+    if query.iter().any(|(name, _)| name == "verdict") {
+        let answer = json_response(StatusCode::OK, &serde_json::json!({ "verdict": file.verdict }));
+        return Ok(([(header::CACHE_CONTROL, "private, no-store")], answer).into_response());
+    }
+
+    // A file that is withheld must neither use up the budget nor appear in the audit log.
+    require_allowed_file(file.verdict)?;
     let size = record.size_bytes.into();
     shared.limiter.spend(Resource::DownloadBytes, &requester, size)?;
 
@@ -121,8 +132,8 @@ pub(crate) async fn serve_attachment_download(
         &summary,
     )
     .await?;
-    let chunks = open_attachment(&shared, &record).await?.ok_or_else(not_found)?;
-    Ok((Extension(place), download_headers(&record)?, Body::from_stream(chunks)).into_response())
+    let chunks = open_attachment(&shared, &file).await?.ok_or_else(not_found)?;
+    Ok((Extension(place), download_headers(record)?, Body::from_stream(chunks)).into_response())
 }
 
 /// The reader must have access to the conversation. A visitor gets a file only while a message shows

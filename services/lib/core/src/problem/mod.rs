@@ -26,9 +26,9 @@ mod settings;
 mod values;
 
 pub use requests::{
-    company_conflict, company_in_condition, import_being_undone, import_source_busy,
-    import_source_failed, import_source_rejects_token, import_source_status, in_use,
-    invalid_company_domain, invalid_image, invalid_model_key, model_budget_used_up,
+    company_conflict, company_in_condition, file_infected, file_unscannable, import_being_undone,
+    import_source_busy, import_source_failed, import_source_rejects_token, import_source_status,
+    in_use, invalid_company_domain, invalid_image, invalid_model_key, model_budget_used_up,
     model_returns_no_step, not_a_bot, not_in_past, provider_rejected, public_domain,
     receiver_not_public, receiver_status, receiver_timed_out, receiver_unreachable,
     recipient_blocked, recipient_has_conversation, recipient_opted_out, shopify_access_denied,

@@ -86,6 +86,12 @@ problems! {
     import_source_failed(cause) {
         import_source_failed(cause) = "cannot read from the old desk: {cause}";
     }
+    file_infected() {
+        file_infected() = "the virus scanner has found a virus in the file";
+    }
+    file_unscannable() {
+        file_unscannable() = "the file is blocked, because the virus scanner cannot check it";
+    }
     import_being_undone() {
         import_being_undone() = "the previous import is still being taken back";
     }

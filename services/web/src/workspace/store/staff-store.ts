@@ -190,6 +190,7 @@ export class StaffStore extends ObservableStore {
   };
 
   readonly downloadFile = (id: string): Promise<Blob> => this.fileTransfer.downloadAttachment(id);
+  readonly fetchFileVerdict = (id: string) => this.fileTransfer.fetchVerdict(id);
 
   override notifyChange(): void {
     super.notifyChange();

@@ -24,6 +24,8 @@ export function StaffAttachment({
         language={PAGE_LANGUAGE}
         label={t("download", { name })}
         downloadFile={store.downloadFile}
+        fetchVerdict={store.welcome?.scansFiles ? store.fetchFileVerdict : undefined}
+        verdictTexts={{ waiting: t("fileWaiting"), infected: t("fileInfected"), unscannable: t("fileUnscannable") }}
         enlargePicture={setEnlargedUrl}
       />
       {transcription && (

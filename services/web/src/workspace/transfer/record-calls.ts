@@ -33,7 +33,7 @@ export async function* exportPages(store: StaffStore, kind: ApiRequest<"ExportRe
   } while (request.pageToken);
 }
 
-/** `undefined` if the file was deleted meanwhile. */
+/** `undefined` if the file was deleted meanwhile, or the virus scanner has blocked it. */
 export async function exportFile(store: StaffStore, fileId: string): Promise<Blob | undefined> {
   const parts: BlobPart[] = [];
   const request = { fileId, offset: 0 };
@@ -44,7 +44,7 @@ export async function exportFile(store: StaffStore, fileId: string): Promise<Blo
       request.offset = part.nextOffset ?? 0;
     } while (request.offset);
   } catch (error) {
-    if (error instanceof HttpError && error.status === 404) return undefined;
+    if (error instanceof HttpError && [404, 409].includes(error.status)) return undefined;
     throw error;
   }
   return new Blob(parts);
