@@ -31,4 +31,5 @@ DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$
 # These servers must not start with the machine either.
 for package in "${missing[@]}"; do
   case $package in postfix | dovecot-* | opendmarc | prometheus) update-rc.d "${package%-*}" disable >/dev/null 2>&1 || true ;; esac
+  [ "$package" != clamav-daemon ] || systemctl disable clamav-daemon.service clamav-daemon.socket clamav-freshclam >/dev/null 2>&1 || true
 done

@@ -356,6 +356,7 @@ ALL_SETTINGS = {
         "max_waiting_sign_ins": 32,
         "retention_check_secs": 600,
         "domain_grants": [{"site": "shop", "domain": "mail.example"}],
+        "virus_scanner": "clamav.security:3310",
         "erasure_log": {"folder": "/erasures"},
         "relay": {"urls": ["turn:relay.example:3478?transport=tcp"]},
         "password_cost": {"memory_kib": 32768, "passes": 3},

@@ -217,6 +217,14 @@ class Policies(unittest.TestCase):
         self.check_only_these_roles_may_reach(["gateway", "desk", "courier"], "object store", "out-files", 9000)
         self.assertEqual(egress_policies_by_name(chart.render_objects(chart.minimal_values()), "out-files"), [])
 
+    def test_only_desks_reach_the_virus_scanner(self):
+        scanner = {"settings": {"desk": {"virus_scanner": "clamav.security:3310"}}}
+        objects = chart.render_objects(chart.merge_values(chart.example_values("production"), scanner))
+        [policy] = egress_policies_by_name(objects, "out-scanner")
+        self.assertEqual(policy["egress"], [{"ports": [{"port": 3310}]}])
+        self.assertEqual([role for role in chart.ROLES if policy in egress_policies_of_component(objects, role)], ["desk"])
+        self.assertEqual(egress_policies_by_name(chart.render_objects(chart.example_values("production")), "out-scanner"), [])
+
     def check_only_these_roles_may_reach(self, roles, case, name, port):
         objects = chart.render_objects(chart.chart_cases()[case])
         [policy] = egress_policies_by_name(objects, name)

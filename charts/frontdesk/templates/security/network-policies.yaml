@@ -239,7 +239,7 @@ spec:
   policyTypes: [Egress]
   egress:
     - ports:
-        {{- include "frontdesk.egressPorts" (list list $scanner) | nindent 8 }}
+        {{- include "frontdesk.egressPorts" (list (list) $scanner) | nindent 8 }}
 {{- end }}
 {{- with include "frontdesk.bucketPorts" $ }}
 ---

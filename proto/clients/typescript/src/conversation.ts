@@ -19,7 +19,7 @@ import type {
   Participant,
   ServerFrame,
 } from "./generated/schema.js";
-import type { FileTransfer } from "./http/file-transfer.js";
+import type { FileTransfer, FileVerdict } from "./http/file-transfer.js";
 import { createRandomId } from "./ids.js";
 import { dropRemovedContent, isSamePerson, isVisitor, listMessages } from "./messages.js";
 import { Observable } from "./observable.js";

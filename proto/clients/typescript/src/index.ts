@@ -44,6 +44,7 @@ export type {
   UnservedReason,
   Welcome,
 } from "./generated/schema.js";
+export type { FileVerdict } from "./http/file-transfer.js";
 export { openConversationLink, rateThroughLink } from "./http/http-api.js";
 export { clearBrowserStorage, type KeyValueStorage, type StorageChoice } from "./storage.js";
 export { parseDurationMs, parseTimestampMs } from "./times.js";

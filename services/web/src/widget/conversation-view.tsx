@@ -94,7 +94,11 @@ function VisitorMessageBubble({ line, store }: { line: MessageLine; store: Panel
             label={fillPlaceholders(texts.downloadFile, { name: attachment.name ?? "" })}
             downloadFile={store.downloadFile}
             fetchVerdict={store.desk.state.welcome?.scansFiles ? store.fetchFileVerdict : undefined}
-            verdictTexts={{ waiting: texts.fileWaiting, infected: texts.fileInfected, unscannable: texts.fileUnscannable }}
+            verdictTexts={{
+              waiting: texts.fileWaiting,
+              infected: texts.fileInfected,
+              unscannable: texts.fileUnscannable,
+            }}
           />
         ))}
       </div>

@@ -11,9 +11,9 @@ import {
 } from "@frontdesk/client";
 import { methods } from "@frontdesk/client/api";
 import { ConnectionWarning } from "../ui/connection-warning";
+import type { FetchVerdict } from "../ui/file-verdict";
 import { ObservableStore } from "../ui/observable-store";
 import type { MessageLine } from "../ui/thread-lines";
-import type { FetchVerdict } from "../ui/file-verdict";
 import { UploadList } from "../ui/uploads";
 import { type ArticleName, findArticleName } from "./help/article-html";
 import type { AcceptedInvitation, WidgetHost } from "./loader-contract";

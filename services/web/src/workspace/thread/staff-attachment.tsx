@@ -25,7 +25,11 @@ export function StaffAttachment({
         label={t("download", { name })}
         downloadFile={store.downloadFile}
         fetchVerdict={store.welcome?.scansFiles ? store.fetchFileVerdict : undefined}
-        verdictTexts={{ waiting: t("fileWaiting"), infected: t("fileInfected"), unscannable: t("fileUnscannable") }}
+        verdictTexts={{
+          waiting: t("fileWaiting"),
+          infected: t("fileInfected"),
+          unscannable: t("fileUnscannable"),
+        }}
         enlargePicture={setEnlargedUrl}
       />
       {transcription && (
