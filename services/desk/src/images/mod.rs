@@ -74,8 +74,8 @@ pub(crate) async fn store_agent_picture(
     Ok(desk.store.put_image(site, key, content, SystemClock.now()).await?)
 }
 
-/// Anybody may load an image, and browsers cache it. So it is scanned before it is stored, unlike an
-/// attachment. While the scanner is down, the uploader gets an error and still has the image.
+/// Anybody may load an image, and browsers cache it. So it is scanned before it is stored, unlike
+/// an attachment. While the scanner is down, the uploader gets an error and still has the image.
 async fn clean_and_scan_image(
     desk: &SiteRecords,
     content: Vec<u8>,

@@ -2,7 +2,7 @@
 // a token; pictures and recordings are then shown from memory.
 
 import type { Attachment, FileVerdict } from "@frontdesk/client";
-import { DownloadIcon, FileIcon, PlayIcon, ShieldAlertIcon } from "lucide-preact";
+import { DownloadIcon, FileIcon, PlayIcon, XIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
 import { type FetchVerdict, followVerdict } from "./file-verdict";
 import { formatFileSize } from "./format";
@@ -50,9 +50,9 @@ export function AttachmentView(props: AttachmentViewProps) {
   };
   if (verdict && verdict !== "allowed")
     return (
-      <div class="attachment" data-verdict={verdict}>
+      <div class="attachment">
         <div class="attachment-file">
-          {verdict === "waiting" ? <FileIcon /> : <ShieldAlertIcon />}
+          {verdict === "waiting" ? <FileIcon /> : <XIcon />}
           <span class="file-name truncated">{name}</span>
         </div>
         <p class="attachment-verdict">{props.verdictTexts[verdict]}</p>

@@ -229,9 +229,8 @@ impl ConversationEmails<'_> {
         Ok(Some(if own.is_empty() { escape_markdown(&writer.name) } else { own }))
     }
 
-    /// Attaches the files that fit and that the virus scanner allows. Each other one gets a link that
-    /// opens only this file, and only with the scanner's consent. So an outage of the scanner holds
-    /// up no email.
+    /// Attaches the files that fit and that the virus scanner allows. Each other one gets a link
+    /// that opens only this file, once it is allowed. So an outage of the scanner delays no email.
     async fn add_files(&self, draft: &mut EmailDraft, events: &[Event]) -> Result<(), ApiError> {
         let context = &self.mailer.context;
         let mut room = MAX_ATTACHED_BYTES;
