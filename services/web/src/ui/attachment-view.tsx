@@ -2,7 +2,7 @@
 // a token; pictures and recordings are then shown from memory.
 
 import type { Attachment, FileVerdict } from "@frontdesk/client";
-import { DownloadIcon, FileIcon, PlayIcon, XIcon } from "lucide-preact";
+import { CircleAlertIcon, DownloadIcon, FileIcon, PlayIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
 import { type FetchVerdict, followVerdict } from "./file-verdict";
 import { formatFileSize } from "./format";
@@ -52,7 +52,7 @@ export function AttachmentView(props: AttachmentViewProps) {
     return (
       <div class="attachment">
         <div class="attachment-file">
-          {verdict === "waiting" ? <FileIcon /> : <XIcon />}
+          {verdict === "waiting" ? <FileIcon /> : <CircleAlertIcon />}
           <span class="file-name truncated">{name}</span>
         </div>
         <p class="attachment-verdict">{props.verdictTexts[verdict]}</p>
