@@ -1,7 +1,7 @@
 //! Implements the trait `Desk`: each RPC goes to its feature.
 
 use crate::api_keys::unknown_key_error;
-use crate::attachments::{add_checked_record, find_checked_attachment};
+use crate::attachments::{add_checked_record, advance_checked_record, find_checked_attachment};
 use crate::conversation_links::{load_conversation_link, store_conversation_link};
 use crate::identity_secrets::{delete_identity_secret, store_identity_secret};
 use crate::inbox::build_inbox_push;
@@ -393,8 +393,7 @@ impl Desk for StandaloneDesk {
         record: AttachmentRecord,
         previous_state: AttachmentState,
     ) -> Result<(), ApiError> {
-        validate::check_file_name(&record.file_name)?;
-        Ok(self.store.advance_attachment_record(record, previous_state).await?)
+        advance_checked_record(&self.store, record, previous_state).await
     }
 
     async fn find_attachment_record(

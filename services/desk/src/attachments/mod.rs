@@ -57,3 +57,12 @@ pub(crate) async fn add_checked_record(
     }
     Ok(store.add_attachment_record(record).await?)
 }
+
+pub(crate) async fn advance_checked_record(
+    store: &DeskStore,
+    record: AttachmentRecord,
+    previous_state: AttachmentState,
+) -> Result<(), ApiError> {
+    validate::check_file_name(&record.file_name)?;
+    Ok(store.advance_attachment_record(record, previous_state).await?)
+}
