@@ -172,7 +172,7 @@ impl DeskStore {
             link.expires_at,
             link.creator,
         );
-        self.execute(insert.or_missing("account")).await
+        self.execute(insert.or_missing("account").changing(&link.site, ChangeTopic::Access)).await
     }
 
     pub(crate) async fn find_password_link(
@@ -184,9 +184,15 @@ impl DeskStore {
     }
 
     pub(crate) async fn remove_password_links(&self, hashes: &[LinkTokenHash]) -> StoreResult<()> {
-        let delete =
-            |hash: LinkTokenHash| sql!("DELETE FROM password_links WHERE token_hash = $1", hash);
-        self.transaction(hashes.iter().copied().map(delete).collect()).await.map(drop)
+        for &hash in hashes {
+            let select = sql!("SELECT site FROM password_links WHERE token_hash = $1", hash);
+            let site: Option<SiteId> = self.fetch_optional(select, Row::read).await?;
+            let Some(site) = site else { continue };
+
+            let delete = sql!("DELETE FROM password_links WHERE token_hash = $1", hash);
+            self.execute(delete.changing(&site, ChangeTopic::Access)).await?;
+        }
+        Ok(())
     }
 
     /// Includes expired links, but no requested ones.

@@ -20,7 +20,8 @@
 //!
 //! - Sites and settings are `setup`, `sites`, `configuration`, `config_history`, `images` and
 //!   `seen_origins`.
-//! - Access is `accounts`, `sign_in`, `api_keys`, `identity_secrets`, `blocks` and `audit`.
+//! - Access is `accounts`, `sign_in`, `api_keys`, `identity_secrets`, `blocks` and `audit`. What
+//!   they remove outlasts a restore through `removals`, for the kinds in `access_kinds`.
 //! - Conversations are `conversations`, `inbox`, `search`, `corrections` (merge, split and
 //!   forward), `conversation_links` (links in emails), `attachments` and `canned_replies`. The
 //!   courier has `inbox`, `search`, `assignment` and `delayed_rules`.
@@ -36,6 +37,7 @@
 //! - Other systems are reached by `webhooks`, `import`, `import_jobs` and `export`. The courier has
 //!   `webhooks` and `import`.
 
+mod access_kinds;
 mod account_store;
 mod accounts;
 mod api;
@@ -79,6 +81,7 @@ mod passages;
 mod passwords;
 mod push;
 mod questions;
+mod removals;
 mod request_ids;
 mod reviews;
 mod rooms;
@@ -178,6 +181,7 @@ features! {
     models,
     notifications,
     questions: &service.articles,
+    removals: &service.removals,
     request_ids,
     reviews,
     rooms,
@@ -235,7 +239,7 @@ impl ConnectedDesk {
             files.clone(),
             clock.clone(),
             &[DESK_TABLES, courier_tables].concat(),
-            service.erasure_log.clone(),
+            service.removals.clone(),
             service.retention_interval,
         ));
         Self { service, statistics, visitor_data, sessions, presence, files, clock }

@@ -25,8 +25,9 @@ pub struct DeskSettings {
     pub domain_grants: Vec<DomainGrant>,
     /// The TURN server that carries calls. Without one, calls work only inside one network.
     pub relay: RelaySettings,
-    /// Keeps the ids of erased data outside the database, so that erasures outlast a restore. The
-    /// default is `erasures` in the target of the backups, or in a cluster's bucket for files.
+    /// Records erased data and removed access outside the database, so that a restore does not
+    /// bring them back. The default is `erasures` in the target of the backups, or in a cluster's
+    /// bucket for files.
     pub erasure_log: ErasureLogSettings,
     /// Seconds between two searches for expired data, from 1 to 3,600.
     pub retention_check_secs: u64,

@@ -1,5 +1,6 @@
 //! Builds the features that need only the database, each after those that it uses.
 
+use crate::access_kinds::ACCESS_KINDS;
 use crate::accounts::Accounts;
 use crate::api_keys::ApiKeys;
 use crate::articles::ArticleCache;
@@ -8,6 +9,7 @@ use crate::error::DeskError;
 use crate::help::HelpLibraries;
 use crate::import::ImportTargets;
 use crate::passwords::PasswordChecker;
+use crate::removals::RemovalLog;
 use crate::settings::{DeskSettings, RelaySettings};
 use crate::setup::SiteSetup;
 use crate::sign_in::SignIns;
@@ -15,7 +17,6 @@ use crate::site_records::SiteRecords;
 use crate::virus_scanner::ClamdAddress;
 use derive_more::Deref;
 use frontdesk_desk_store::desk::DeskDatabase;
-use frontdesk_desk_store::erasure_log::ErasureLog;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -34,7 +35,7 @@ pub struct StandaloneDesk {
     pub(crate) help: Arc<HelpLibraries>,
     pub(crate) relay: Arc<RelaySettings>,
     pub(crate) retention_interval: Duration,
-    pub(crate) erasure_log: Option<Arc<ErasureLog>>,
+    pub(crate) removals: Arc<RemovalLog>,
 }
 
 impl StandaloneDesk {
@@ -51,11 +52,11 @@ impl StandaloneDesk {
     /// `Invalid` if the settings are out of range.
     pub async fn new(database: DeskDatabase, settings: &DeskSettings) -> Result<Self, DeskError> {
         let relay = Arc::new(settings.relay.to_checked().map_err(DeskError::Invalid)?);
-        let erasure_log =
-            settings.erasure_log.open_log().map_err(DeskError::Invalid)?.map(Arc::new);
+        let erasure_log = settings.erasure_log.open_log().map_err(DeskError::Invalid)?;
         let passwords = Arc::new(PasswordChecker::new(settings).await?);
         let scanner = parse_scanner_address(settings)?;
         let records = Arc::new(SiteRecords::new(database).with_virus_scanner(scanner));
+        let removals = Arc::new(RemovalLog::new(records.clone(), ACCESS_KINDS, erasure_log));
 
         let documents = Arc::new(SiteDocuments::new(
             records.clone(),
@@ -95,8 +96,14 @@ impl StandaloneDesk {
             help,
             relay,
             retention_interval: Duration::from_secs(settings.retention_check_secs.clamp(1, 3_600)),
-            erasure_log,
+            removals,
         })
+    }
+
+    /// Removes the access again that a restore has brought back. A server calls it before it serves
+    /// anybody, with the encryption keys loaded.
+    pub async fn replay_erasure_log(&self) {
+        self.removals.replay_before_serving().await;
     }
 }
 

@@ -143,6 +143,9 @@ async fn recover_account(
     desk.sign_ins.reset_two_factor(&site, email, current_operator()).await?;
     println!("{email} of the site {site} is signed out, and has no two-factor authentication now.");
 
+    if desk.accounts.appoint_missing_administrator(&site, email, current_operator()).await? {
+        println!("The site had no enabled administrator, so this account is one now.");
+    }
     let accounts = desk.list_accounts(&site).await?;
     if accounts.iter().any(|account| account.disabled && account.email.eq_ignore_ascii_case(email))
     {

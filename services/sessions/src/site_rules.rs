@@ -14,7 +14,8 @@ use tokio::sync::watch;
 /// How long a conversation waits for the first rules of this process before it goes on without.
 const FIRST_LOAD_WAIT: Duration = Duration::from_secs(1);
 
-/// Contains only sites with rules, questions, a choice of queues, opening hours or settings for tickets.
+/// Contains only sites with rules, questions, a choice of queues, opening hours, settings for tickets
+/// or limits on replies.
 type EnginesBySite = Arc<HashMap<SiteId, Arc<RuleEngine>>>;
 /// `None` until the rules have been loaded once.
 pub(crate) type SiteRulesSender = watch::Sender<Option<EnginesBySite>>;
@@ -94,7 +95,8 @@ fn build_engine(
 ) -> Option<Arc<RuleEngine>> {
     let tickets = site.ticket_policy();
     let reception = site.reception_policy();
-    if site.rules.is_empty() && tickets.is_empty() && reception.is_none() {
+    let has_no_policy = tickets.is_empty() && reception.is_none() && site.reply_limits.is_empty();
+    if site.rules.is_empty() && has_no_policy {
         return None;
     }
 
@@ -103,6 +105,7 @@ fn build_engine(
             && *engine.calendars() == site.calendars
             && *engine.ticket_policy() == tickets
             && engine.reception() == reception.as_ref()
+            && *engine.reply_limits() == site.reply_limits
     });
     Some(unchanged.cloned().unwrap_or_else(|| Arc::new(site.build_rule_engine())))
 }

@@ -107,7 +107,7 @@ def test_restore_repeats_erasures_and_audits_both_steps(tmp_path, has_own_place)
 
     data.rename(old)
     printed = run_binary("ctl", "restore", old / "backups/first", "--data", data, **place)
-    assert "has 3 erasures" in printed
+    assert "has 3 entries" in printed
     shutil.copy(old / "encryption-key", data)
 
     with server:
@@ -126,4 +126,4 @@ def test_doctor_and_restore_warn_without_a_place_for_erasures(frontdesk, tmp_pat
         "ctl", "restore", tmp_path / "backup", "--data", tmp_path / "new"
     )
     assert "set desk.erasure_log" in run_binary("doctor", "--data", data)
-    assert "has 0 erasures" in run_binary("doctor", "--data", data, BACKUP__FOLDER=str(tmp_path))
+    assert "has 0 entries" in run_binary("doctor", "--data", data, BACKUP__FOLDER=str(tmp_path))

@@ -117,7 +117,8 @@ def test_deleted_site_leaves_nothing_and_spares_its_neighbour(cluster_folder, co
 
         asyncio.run(expect_disconnects(server.url, tokens[:2], delete_site))
 
-        assert list_tables_with(server, traces) == KEPT_TABLES
+        # Only an installation with a place for the erasure log records the deletion there.
+        assert list_tables_with(server, traces) - {"logged_erasures"} == KEPT_TABLES
         assert not ada.words.find_places(b"".join(read_all_storage(server).values()))
         check_export(ben, ada)
 

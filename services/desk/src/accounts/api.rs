@@ -80,9 +80,11 @@ async fn disable_account(
 ) -> Result<v1::DisableAccountResponse, DeskError> {
     let store = &call.desk.store;
     // The site's version rejects the change if another administrator is disabled meanwhile.
-    let site = store.find_site(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let mut site = store.find_site(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
     let account = call.feature.find_account_by_id_or_email(call.site(), &request.account).await?;
-    let answer = v1::DisableAccountResponse { agent_id: account.id.to_string() };
+    let keys = site.value.sign_in.api_keys.iter().filter(|key| key.created_by == Some(account.id));
+    let api_key_ids = keys.map(|key| key.id.to_string()).collect();
+    let answer = v1::DisableAccountResponse { agent_id: account.id.to_string(), api_key_ids };
 
     if account.profile.bot {
         return Err(ApiError::invalid_field("account", "is a bot: revoke its keys instead").into());
@@ -96,6 +98,7 @@ async fn disable_account(
 
     call.audit(account.id, json!({ "email": account.email })).await?;
     let disabled = AgentAccount { disabled: true, ..account };
+    site.value.update_reply_limits([&disabled]);
     let change = change_accounts_statement(call.site(), &[disabled]);
     store.put_site_together_with(&site.value, site.version, vec![change]).await?;
     call.feature.documents.record_config_version(call.site(), (&call.author).into()).await;

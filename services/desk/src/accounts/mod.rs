@@ -1,5 +1,6 @@
 //! Creates and changes accounts, for operators' commands and for tests.
 
+pub(crate) mod access_kinds;
 mod api;
 pub(crate) mod own_account;
 pub(crate) mod password_links;

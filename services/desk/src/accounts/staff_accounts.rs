@@ -1,5 +1,6 @@
 //! Creates and finds the accounts of the staff, and resets their passwords.
 
+use crate::account_store::change_accounts_statement;
 use crate::audit::account_change_audit_entry;
 use crate::configuration::SiteDocuments;
 use crate::error::DeskError;
@@ -135,6 +136,36 @@ impl Accounts {
         let hash = self.audit_and_hash_new_password(&account, &password, author).await?;
         self.store.set_password_hash(site, account.id, hash).await?;
         Ok(password)
+    }
+
+    /// Makes a person an enabled administrator, but only if the site has none. A restore can leave it
+    /// so, because it loses the promotion of a successor and keeps the leaver disabled. Returns
+    /// whether the account was changed.
+    pub async fn appoint_missing_administrator(
+        &self,
+        site: &SiteId,
+        email: &str,
+        author: AuditAuthor,
+    ) -> Result<bool, DeskError> {
+        let mut stored = self.store.find_site(site).await?.ok_or(DeskError::NotFound("site"))?;
+        let mut account = self.find_account_by_id_or_email(site, email).await?;
+        let accounts = self.store.list_accounts(site).await?;
+        let is_administrator = |a: &AgentAccount| a.role == UserRole::Administrator && !a.disabled;
+        if account.profile.bot || accounts.iter().any(is_administrator) {
+            return Ok(false);
+        }
+
+        let details = json!({ "email": account.email, "role": UserRole::Administrator });
+        let entry = account_change_audit_entry(&account, AuditAction::CHANGE_ROLE, author, details);
+        self.write_audit_entry(entry).await?;
+
+        account.role = UserRole::Administrator;
+        account.profile.supervisor = true;
+        account.disabled = false;
+        stored.value.update_reply_limits([&account]);
+        let change = change_accounts_statement(site, &[account]);
+        self.store.put_site_together_with(&stored.value, stored.version, vec![change]).await?;
+        Ok(true)
     }
 
     /// Finds an account by its id or address.

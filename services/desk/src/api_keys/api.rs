@@ -58,6 +58,7 @@ async fn create_api_key(
             bot: bot.id,
             scopes: scopes.clone(),
             key_hash,
+            created_by: Some(call.author.id),
             created_at,
             expires_at,
         };
@@ -88,7 +89,14 @@ async fn list_api_keys(
     let with_bot = |key: &ApiKeyRecord| {
         let bot = accounts.iter().find(|account| account.id == key.bot)?;
         let last_used_at = uses.get(&key.id).copied().map(timestamp_to_proto);
-        Some(v1::ApiKey { last_used_at, ..api_key_to_proto(key, bot) })
+        let creator = accounts.iter().find(|account| Some(account.id) == key.created_by);
+        Some(v1::ApiKey {
+            last_used_at,
+            creator_email: creator.map(|account| account.email.clone()).unwrap_or_default(),
+            creator_lost_access: creator
+                .is_some_and(|account| account.disabled || account.role != UserRole::Administrator),
+            ..api_key_to_proto(key, bot)
+        })
     };
     Ok(v1::ListApiKeysResponse { keys: keys.iter().filter_map(with_bot).collect() })
 }
@@ -103,7 +111,7 @@ async fn revoke_api_key(
     let bot = call.desk.store.find_account(call.site(), key.bot).await?;
     let bot = bot.ok_or(DeskError::NotFound("API key"))?;
     let revocation = call.desk.change_sign_in_settings(call.site(), |settings| {
-        settings.api_keys.retain(|other| other.id != key.id);
+        settings.revoke_api_key(key.id);
         Ok(((), call.audit_entry(bot.id, json!({ "email": bot.email, "key_id": key.id }))?))
     });
     revocation.await?;
@@ -182,6 +190,6 @@ fn api_key_to_proto(key: &ApiKeyRecord, bot: &AgentAccount) -> v1::ApiKey {
         scopes: key.scopes.iter().map(|scope| scope_to_proto(*scope).into()).collect(),
         created_at: Some(timestamp_to_proto(key.created_at)),
         expires_at: key.expires_at.map(timestamp_to_proto),
-        last_used_at: None,
+        ..v1::ApiKey::default()
     }
 }

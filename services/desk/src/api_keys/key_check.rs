@@ -70,6 +70,7 @@ impl ApiKeys {
         &self,
         sent: &SentApiKey,
     ) -> Result<Option<ApiKeyWithAccount>, DeskError> {
+        self.staff_gate.wait_until_open().await;
         let Some(site) = self.store.find_site(&sent.site).await? else { return Ok(None) };
         let now = SystemClock.now();
         if site.value.sign_in.api_key_revocations().is_revoked(sent.id, now) {

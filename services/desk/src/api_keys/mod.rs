@@ -1,5 +1,6 @@
 //! The API keys of bots. A key must never sign in to the account of a person.
 
+pub(crate) mod access_kind;
 mod api;
 mod key_check;
 pub(crate) mod last_use;

@@ -101,6 +101,16 @@ pub(crate) fn repeated_erasure_audit_entry(first: &AuditEntry, at: Timestamp) ->
     AuditEntry { subject: first.subject.clone(), ..entry }
 }
 
+pub(crate) fn repeated_removals_audit_entry(
+    site: &SiteId,
+    kinds: &[String],
+    at: Timestamp,
+) -> AuditEntry {
+    let origin = SignInTimeAndAddress { at, client_address: String::new() };
+    let author = author_without_account("restore", UserRole::Administrator, &origin);
+    site_change_audit_entry(site, AuditAction::REPEAT_ERASURE, author, &json!({ "access": kinds }))
+}
+
 /// The method of a sign-in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum SignInMethod {

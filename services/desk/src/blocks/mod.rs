@@ -1,6 +1,7 @@
 //! Blocks visitors. The audit log cannot be erased, so it never gets a block's reason or the
 //! visitor's name.
 
+pub(crate) mod access_kind;
 pub(crate) mod store;
 #[cfg(test)]
 pub(crate) mod store_tests;
@@ -178,6 +179,7 @@ async fn lift_visitor_block(
         .store
         .remove_visitor_blocks(call.site(), VisitorBlockRemoval::OfVisitor(visitor))
         .await?;
+    call.desk.store.announce_access_change(call.site()).await?;
     Ok(block_to_proto(block))
 }
 

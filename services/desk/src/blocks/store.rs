@@ -10,6 +10,7 @@ use frontdesk_desk_store::desk::{
 use frontdesk_desk_store::sql;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
+use frontdesk_runtime::changes::ChangeTopic;
 use prost::Message as _;
 use uuid::Uuid;
 
@@ -50,7 +51,7 @@ impl DeskStore {
             block.named_sender,
             scope,
         );
-        self.execute(insert).await
+        self.execute(insert.changing(&block.site, ChangeTopic::Access)).await
     }
 
     pub(crate) async fn find_visitor_block(

@@ -219,5 +219,8 @@ fn plan_change(checked: SiteDocument, current: &CurrentConfig) -> Result<Planned
     accounts.extend(changed_accounts.iter().chain(&new_accounts).map(|a| (&a.email, a)));
     let document = export::export_json(&checked.site, accounts.into_values())?;
     let change_lines = describe_changes(&current.history_entry.document, &document);
-    Ok(PlannedChange { site: checked.site, changed_accounts, new_accounts, document, change_lines })
+
+    let mut site = checked.site;
+    site.update_reply_limits(changed_accounts.iter().chain(&new_accounts));
+    Ok(PlannedChange { site, changed_accounts, new_accounts, document, change_lines })
 }

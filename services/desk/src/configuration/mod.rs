@@ -1,9 +1,11 @@
 //! A site's configuration as a document: checks, applies and exports it, and keeps its history. A
 //! document with any problem must change nothing.
 //!
-//! The settings are types of `desk-core`. Only `checks`, `key_limits`, `new_address`, `new_rules`
-//! and `renamed_tag` know single settings; the other modules follow the schema of these types.
+//! The settings are types of `desk-core`. Only `access_kind`, `checks`, `key_limits`, `new_address`,
+//! `new_rules` and `renamed_tag` know single settings; the other modules follow the schema of these
+//! types.
 
+pub(crate) mod access_kind;
 pub(crate) mod api;
 mod apply;
 mod change_lines;

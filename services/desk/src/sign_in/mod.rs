@@ -1,5 +1,6 @@
 //! Signs staff in, with a password or through an identity provider.
 
+pub(crate) mod access_kinds;
 mod known_networks;
 mod open_sign_ins;
 mod rejection_log;

@@ -7,6 +7,7 @@ use frontdesk_desk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_store::desk::StoreResult;
 use frontdesk_desk_store::sql;
+use frontdesk_runtime::changes::ChangeTopic;
 
 impl DeskStore {
     pub(crate) async fn find_account_by_identity(
@@ -45,6 +46,7 @@ impl DeskStore {
         );
 
         let insert = insert.or_taken("identity").or_missing("account");
+        let insert = insert.changing(site, ChangeTopic::Access);
         let delete = sql!("DELETE FROM password_links WHERE account = $1", id);
 
         let Err(error) = self.transaction(vec![insert, delete]).await else {

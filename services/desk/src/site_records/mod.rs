@@ -4,6 +4,7 @@
 mod audit_log;
 mod cached_reads;
 mod site_changes;
+mod staff_gate;
 
 pub(crate) use audit_log::site_change_audit_entry;
 
@@ -15,12 +16,14 @@ use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_rpc::ApiError;
+use staff_gate::StaffGate;
 use std::sync::Arc;
 
 pub struct SiteRecords {
     pub(crate) store: DeskStore,
     pub(crate) cached: CachedReads,
     pub(crate) virus_scanner: Option<VirusScanner>,
+    pub(crate) staff_gate: StaffGate,
 }
 
 impl SiteRecords {
@@ -29,6 +32,7 @@ impl SiteRecords {
             cached: CachedReads::new(database.clone().into()),
             store: database.into(),
             virus_scanner: None,
+            staff_gate: StaffGate::new(),
         }
     }
 
@@ -61,6 +65,8 @@ impl SiteRecords {
         site: &SiteId,
         agent: AgentId,
     ) -> Result<Option<Arc<AgentAccount>>, ApiError> {
+        // Gateways ask here before they accept a token of the staff.
+        self.staff_gate.wait_until_open().await;
         Ok(self.cached.find_account(site, agent).await?)
     }
 

@@ -13,6 +13,7 @@
 //! The site of a load test gets its task when it is created, for the time at which its pass expires.
 //! If the test has not deleted the site by then, the task's first run begins the deletion.
 
+pub(crate) mod access_kind;
 mod store;
 
 pub use store::SiteDeletion;
@@ -102,6 +103,9 @@ async fn delete_site_data(
         deps.desk.end_load_test(site, &origin).await?;
         return Ok(TaskOutcome { next_run_at: Some(origin.at), ..TaskOutcome::default() });
     }
+
+    // The erasure log needs the site's row, which the last step deletes.
+    deleter.visitor_data.removals.record_removals(site).await?;
 
     // These steps need no guard, because it does no harm if two desks delete the same data.
     let remove_agents = PresenceAction::RemoveSite { site: site.clone() };

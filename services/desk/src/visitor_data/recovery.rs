@@ -1,27 +1,27 @@
 //! The jobs that finish the erasures that a crash has interrupted, and that repeat those that a
 //! restore has undone.
 
-use super::logged_erasures::{ErasedIds, LoggedErasure, log_error};
+use super::logged_erasures::{ErasedIds, LoggedErasure};
 use super::pending_erasures::{ERASURES_PER_BATCH, log_failed_erasure};
 use super::service::VisitorDataService;
 use crate::audit;
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
+use crate::removals::log_error;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::AuditId;
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::time::Millis;
 use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_store::erasure_log::ErasureLog;
-use frontdesk_desk_store::sql;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::Job;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// Time between two searches for erasures that a failure or a crash has left unfinished.
 const RESUME_INTERVAL: Duration = Duration::from_secs(60);
-/// A restore comes with a start, which compares at once. This interval covers a failover.
+/// A start compares at once, and so does a gap in the change feed. This interval covers a failover
+/// that has left no such gap.
 const COMPARISON_INTERVAL: Millis = Millis::from_mins(10);
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -60,19 +60,22 @@ impl VisitorDataService {
 
     async fn compare_log_if_due(self: Arc<Self>) {
         let now = self.clock.now();
-        let is_due = *self.next_log_comparison.lock() <= now;
-        let Some(log) = self.erasure_log.as_ref().filter(|_| is_due) else { return };
+        let is_due = *self.removals.next_comparison.lock() <= now;
+        let Some(log) = self.removals.files.as_ref().filter(|_| is_due) else { return };
 
-        *self.next_log_comparison.lock() = now + COMPARISON_INTERVAL;
-        let failure = self.compare_with_log(log).await.err().map(|error| error.to_string());
+        *self.removals.next_comparison.lock() = now + COMPARISON_INTERVAL;
+        let compared = self.compare_with_log(log).await;
+        let recorded = self.removals.record_removals_of_all_sites().await;
+        let failure = compared.and(recorded).err().map(|error| error.to_string());
         let subject = HealthSubject {
             name: "erasure_log".into(),
             ..HealthSubject::of_server(HealthKind::Retention)
         };
         if let Some(words) = failure {
-            *self.next_log_comparison.lock() = Timestamp::ZERO;
+            self.removals.request_comparison();
             self.desk.store.report_failure(&subject, &words, now).await;
         } else {
+            self.desk.staff_gate.open();
             let _again_at_the_next_comparison = self.desk.store.remove_health_entry(&subject).await;
         }
     }
@@ -82,12 +85,9 @@ impl VisitorDataService {
     async fn compare_with_log(&self, log: &ErasureLog) -> Result<(), DeskError> {
         // The log is read first, because a running erasure writes its row first.
         let entries = log.list_entries().await.map_err(log_error)?;
-        let select = sql!("SELECT id, is_done FROM logged_erasures").long_read();
-        let rows: Vec<(AuditId, bool)> =
-            self.desk.store.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await?;
-        let rows = BTreeMap::from_iter(rows);
+        let mut result = self.removals.replay_lost_entries(log, &entries).await;
+        let rows = self.removals.list_rows().await?;
 
-        let mut result = Ok(());
         for &id in &entries {
             if !rows.contains_key(&id) {
                 result = result.and(self.repeat_lost_erasure(log, id).await);
@@ -95,7 +95,7 @@ impl VisitorDataService {
         }
         for (id, is_done) in rows {
             if !entries.contains(&id) {
-                result = result.and(self.copy_row_to_log(log, id).await);
+                result = result.and(self.removals.copy_row_to_log(log, id).await);
             }
             if !is_done {
                 result = result.and(self.finish_logged_erasure(id).await);

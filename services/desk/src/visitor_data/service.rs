@@ -1,19 +1,17 @@
 //! The state of export, erasure and retention, and their way to the tables of the other features.
 
 use crate::error::DeskError;
+use crate::removals::RemovalLog;
 use crate::site_records::SiteRecords;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::attachments::AttachmentStore;
 use frontdesk_desk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, FeatureTables, PersonalDataCatalog,
 };
-use frontdesk_desk_store::erasure_log::ErasureLog;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::clock::Clock;
-use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,8 +21,7 @@ pub struct VisitorDataService {
     pub(super) files: Arc<dyn AttachmentStore>,
     pub(super) catalog: PersonalDataCatalog,
     pub(super) clock: Arc<dyn Clock>,
-    pub(super) erasure_log: Option<Arc<ErasureLog>>,
-    pub(super) next_log_comparison: Mutex<Timestamp>,
+    pub(crate) removals: Arc<RemovalLog>,
     pub(super) retention_interval: Duration,
 }
 
@@ -36,21 +33,11 @@ impl VisitorDataService {
         files: Arc<dyn AttachmentStore>,
         clock: Arc<dyn Clock>,
         tables: &[FeatureTables],
-        erasure_log: Option<Arc<ErasureLog>>,
+        removals: Arc<RemovalLog>,
         retention_interval: Duration,
     ) -> Self {
         let catalog = PersonalDataCatalog::new((*desk.store).clone(), tables);
-        let next_log_comparison = Mutex::new(Timestamp::ZERO);
-        Self {
-            desk,
-            sessions,
-            files,
-            catalog,
-            clock,
-            erasure_log,
-            next_log_comparison,
-            retention_interval,
-        }
+        Self { desk, sessions, files, catalog, clock, removals, retention_interval }
     }
 
     pub(super) async fn erase_in_features(

@@ -236,6 +236,7 @@ async fn api_key_works_within_its_scopes_and_wrong_keys_are_limited() {
         bot: test_agent_id(),
         scopes: [ApiKeyScope::Configure].into(),
         key_hash: hash_secret("secret"),
+        created_by: None,
         created_at: Timestamp::ZERO,
         expires_at: None,
     };

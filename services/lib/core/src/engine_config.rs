@@ -8,7 +8,7 @@ use crate::opening_hours::OpeningHours;
 use crate::queue::{PriorityAndWeight, UnservedPolicy};
 use crate::queue_config::QueueConfig;
 use crate::queue_routes::{QueueClosing, QueueRoute, ReceptionPolicy};
-use crate::rules::{RuleEngine, SiteRules};
+use crate::rules::{ReplyLimits, RuleEngine, SiteRules};
 use crate::tickets::{TicketPolicy, TicketSettings};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -45,6 +45,7 @@ pub struct EngineConfig {
     pub tickets: Arc<TicketSettings>,
     pub away_after_missed: Option<u32>,
     pub keep_card_numbers: bool,
+    pub reply_limits: ReplyLimits,
 }
 
 impl EngineConfig {
@@ -60,6 +61,7 @@ impl EngineConfig {
             tickets: Arc::default(),
             away_after_missed: None,
             keep_card_numbers: false,
+            reply_limits: ReplyLimits::new(),
         }
     }
 
@@ -78,6 +80,7 @@ impl EngineConfig {
         RuleEngine::new(self.rules.clone(), self.calendars.clone())
             .with_ticket_policy(self.ticket_policy())
             .with_reception(self.reception_policy())
+            .with_reply_limits(self.reply_limits.clone())
     }
 
     pub fn ticket_policy(&self) -> TicketPolicy {

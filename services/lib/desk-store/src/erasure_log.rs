@@ -1,5 +1,5 @@
-//! A folder or a bucket outside the database, with one small file for each erasure. Files are only
-//! added, so any number of processes may share it.
+//! A folder or a bucket outside the database, with one small file for each erasure and each removal of
+//! access. Files are only added, so any number of processes may share it.
 
 use crate::s3::{BackupBucket, S3Settings};
 use crate::sqlite::backup::list_local_folder;

@@ -63,6 +63,8 @@ pub(crate) enum RecoverCommand {
     /// Remove the webhook secrets and 2FA secrets that the server's encryption key cannot read.
     Secrets(SettingsArgs),
     /// Remove two-factor authentication for an account.
+    ///
+    /// If the site has no enabled administrator, the account also becomes one.
     Account {
         /// Email address of the account.
         email: String,

@@ -36,7 +36,12 @@ pub(super) async fn run_agents_command(
         }
         AgentsCommand::Disable { account } => {
             let answer = api.call(DisableAccountRequest { account: account.clone() }).await?;
-            print_answer(output, &answer, |_| println!("{account} is disabled and signed out"))
+            print_answer(output, &answer, |answer| {
+                println!("{account} is disabled and signed out");
+                for id in &answer.api_key_ids {
+                    println!("They created the API key {id}, which works until you revoke it.");
+                }
+            })
         }
         AgentsCommand::ResetTwoFactor { account } => {
             let answer = api.call(ResetTwoFactorRequest { account: account.clone() }).await?;

@@ -73,16 +73,16 @@ pub(super) async fn restore_backup(
     print_backup_summary(output, "was restored", &data, &manifest)?;
     let key_file = data.join(ENCRYPTION_KEY_FILE);
     eprintln!("Copy your key to {}, unless you set encryption.secret.", key_file.display());
-    eprintln!(
-        "Use your newest list of keys: an older one makes a revoked key valid again. Sites that \
-         were deleted after the backup are back, so check `frontdesk sites list`."
-    );
+    eprintln!("Use your newest list of keys: an older one makes a revoked key valid again.");
     eprintln!(
         "Addresses that were corrected after the backup are back, and their links work again. \
          Ask your team to correct them again before it replies."
     );
     if let Err(error) = carry_over_erasures(erasure_log, &data).await {
-        eprintln!("Warning: cannot copy the erasure log, so erased data may be back: {error}");
+        eprintln!(
+            "Warning: cannot copy the erasure log, so erased data and removed access may be \
+             back: {error}"
+        );
     }
     Ok(())
 }
@@ -100,7 +100,7 @@ fn find_erasure_log_near(backup: &Path) -> Option<ErasureLog> {
 async fn carry_over_erasures(log: Option<ErasureLog>, data: &Path) -> io::Result<()> {
     let Some(log) = log else {
         eprintln!(
-            "Warning: no erasure log was found, so data that was erased after the backup may be \
+            "Warning: no erasure log was found, so erased data and removed access may be \
              back. Unless your settings name a place for it, copy the folder {ERASURE_LOG_FOLDER} \
              from the old data folder to {} before you start, if it exists.",
             data.display()
@@ -113,7 +113,7 @@ async fn carry_over_erasures(log: Option<ErasureLog>, data: &Path) -> io::Result
     for &id in &entries {
         copy.write_entry(id, log.read_entry(id).await?).await?;
     }
-    let count = format_count(entries.len(), "erasure");
+    let count = format_count(entries.len(), "entry");
     eprintln!("{} has {count}. The next start repeats those after the backup.", log.location());
     Ok(())
 }

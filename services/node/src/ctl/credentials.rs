@@ -38,7 +38,7 @@ pub(super) async fn run_bots_command(
             print_answer(output, &api.call(v1::ListApiKeysRequest {}).await?, |list| {
                 let rows = list.keys.iter().map(api_key_row).collect();
                 print_table(
-                    &["ID", "BOT", "EMAIL", "SCOPES", "CREATED", "EXPIRES", "LAST USED"],
+                    &["ID", "BOT", "EMAIL", "SCOPES", "CREATED", "EXPIRES", "LAST USED", "CREATOR"],
                     rows,
                 );
             })
@@ -110,6 +110,7 @@ fn describe_api_key(key: &v1::ApiKey) -> String {
 fn api_key_row(key: &v1::ApiKey) -> Vec<String> {
     let scopes: Vec<&str> =
         key.scopes().filter_map(scope_from_proto).map(|scope| scope.as_str()).collect();
+    let remark = if key.creator_lost_access { " (no longer an administrator)" } else { "" };
     vec![
         key.id.clone(),
         key.bot.as_ref().map(|bot| replace_control_characters(&bot.name)).unwrap_or_default(),
@@ -118,6 +119,7 @@ fn api_key_row(key: &v1::ApiKey) -> Vec<String> {
         format_time(key.created_at.as_ref()),
         format_time(key.expires_at.as_ref()),
         format_time(key.last_used_at.as_ref()),
+        format!("{}{remark}", key.creator_email),
     ]
 }
 

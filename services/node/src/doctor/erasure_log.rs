@@ -1,4 +1,4 @@
-//! Checks that erasures would outlast a restore.
+//! Checks that erasures and removals of access would outlast a restore.
 
 use super::finding::DoctorFinding;
 use crate::plural::format_count;
@@ -6,7 +6,8 @@ use crate::settings::FrontdeskSettings;
 
 const CHECK: &str = "erasure log";
 const NO_PLACE: &str = "it has no place outside the data, so a restore can bring erased customers \
-                        back: set desk.erasure_log.folder or desk.erasure_log.s3";
+                        and removed access back: set desk.erasure_log.folder or \
+                        desk.erasure_log.s3";
 
 pub(super) async fn check_erasure_log(settings: &FrontdeskSettings) -> DoctorFinding {
     let log = match settings.open_lasting_erasure_log() {
@@ -18,7 +19,7 @@ pub(super) async fn check_erasure_log(settings: &FrontdeskSettings) -> DoctorFin
     let location = log.location();
     match log.list_entries().await {
         Ok(entries) => {
-            let count = format_count(entries.len(), "erasure");
+            let count = format_count(entries.len(), "entry");
             DoctorFinding::new_passed(CHECK, format!("{location} has {count}"))
         }
         // Only desks need access, and Health reports their failures.

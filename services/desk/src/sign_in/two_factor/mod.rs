@@ -159,6 +159,7 @@ impl SignIns {
     ) -> Result<TwoFactorVerdict, DeskError> {
         let totp = self.decrypt_totp(account, &factor);
         let code = normalize_code(&proof.code);
+        let unused_codes = factor.state.recovery_hashes.len();
         let tried = factor.state.try_code(CodeAttempt {
             call: encode_hex(&derive_bytes(proof, "call")),
             code_hash: hash_code(&code),
@@ -195,6 +196,10 @@ impl SignIns {
         if proof.step == TwoFactorStep::Remove {
             self.audit_two_factor(account, AuditAction::REMOVE_TWO_FACTOR, author).await?;
             self.store.execute(delete_two_factor_statement(account)).await?;
+        }
+        if proof.step == TwoFactorStep::Remove || factor.state.recovery_hashes.len() != unused_codes
+        {
+            self.store.announce_access_change(&account.site).await?;
         }
         // Only the call that has set it up, and its repetitions, derive the stored codes.
         codes.retain(|code| factor.state.recovery_hashes.contains(&hash_code(code)));

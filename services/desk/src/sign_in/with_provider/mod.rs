@@ -233,7 +233,8 @@ impl SignIns {
         validate::check_account_role(role)?;
 
         // The site's version rejects the change if another demotion is stored meanwhile.
-        let site = self.store.find_site(&sign_in.site).await?.ok_or(DeskError::NotFound("site"))?;
+        let mut site =
+            self.store.find_site(&sign_in.site).await?.ok_or(DeskError::NotFound("site"))?;
         let accounts = self.store.list_accounts(&sign_in.site).await?;
         if is_last_administrator(&accounts, account.id) {
             tracing::warn!(
@@ -258,6 +259,7 @@ impl SignIns {
         let mut account = accounts.into_iter().find(|stored| stored.id == id).unwrap_or(account);
         (account.role, account.profile.supervisor) = (role, role.may_supervise());
         let change = change_accounts_statement(&sign_in.site, std::slice::from_ref(&account));
+        site.value.update_reply_limits([&account]);
         self.store.put_site_together_with(&site.value, site.version, vec![change]).await?;
         self.documents.record_config_version(&sign_in.site, (&account).into()).await;
         // The new role has begun a new generation of tokens.

@@ -70,7 +70,7 @@ impl VisitorDataFixture {
             files.clone(),
             sessions.clock.clone(),
             crate::DESK_TABLES,
-            None,
+            desk.removals.clone(),
             Duration::from_secs(3_600),
         );
         Self { _folder: folder, desk, sessions, files, service }

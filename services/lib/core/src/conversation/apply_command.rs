@@ -124,6 +124,8 @@ impl Conversation {
             return Ok(self.append_decision(decision, now));
         }
 
+        // The limits also apply where the rules do not.
+        let reply_limits = rules.map(RuleEngine::reply_limits);
         let rules = rules.filter(|_| {
             !self.links.is_side_conversation() && !self.import.is_upkeep_of_import(origin, command)
         });
@@ -134,9 +136,15 @@ impl Conversation {
         }
 
         let mut changed = self.clone();
+        let mut events = Vec::new();
+        if let Some(limits) = reply_limits.filter(|_| checks_rights_of_authors(command)) {
+            let held = changed.scheduled.events_for_forbidden_replies(&changed.lifecycle, limits);
+            changed.append_holds(held, &mut events, rules, now);
+        }
         let applied = changed.apply_with_scheduled_replies(origin, command, rules, now)?;
+        events.extend(applied.events);
         *self = changed;
-        Ok(applied)
+        Ok(AppliedCommand { events, outcome: applied.outcome })
     }
 
     pub(crate) fn apply_single_command(
@@ -185,6 +193,20 @@ impl Conversation {
         }
         Ok(AppliedCommand { events, outcome })
     }
+}
+
+/// All commands that send a reply in its author's name, and the one that takes a conversation from a
+/// disabled assignee, so that the team sees the hold at once.
+fn checks_rights_of_authors(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::CheckTimers
+            | Command::ScheduleReply { .. }
+            | Command::Resolve { .. }
+            | Command::Snooze(_)
+            | Command::RunMacro { .. }
+            | Command::UnassignAbsent { .. }
+    )
 }
 
 /// A command may also send scheduled replies, or make them wait for a person's decision.
@@ -259,7 +281,7 @@ impl Conversation {
             return vec![];
         }
 
-        // The author's rights were checked when the reply was scheduled.
+        // The author's rights were checked when the reply was scheduled, and before it left.
         let is_agent = author.kind == ParticipantKind::Agent;
         let origin = Origin::Client(Principal {
             site: self.site().clone(),
@@ -285,6 +307,16 @@ impl Conversation {
             &self.delivery,
             events,
         );
+        self.append_holds(bodies, events, rules, now);
+    }
+
+    fn append_holds(
+        &mut self,
+        bodies: Vec<EventBody>,
+        events: &mut Vec<Event>,
+        rules: Option<&RuleEngine>,
+        now: Timestamp,
+    ) {
         if bodies.is_empty() {
             return;
         }

@@ -2,6 +2,7 @@
 //! each rule about words that it does not contain.
 
 use super::conditions::{RuleCause, RuleFacts};
+use super::reply_limits::ReplyLimits;
 use super::trigger::RuleTrigger;
 use super::{MAX_RULES_PER_CAUSE, Rule, SiteRules};
 use crate::ids::{CalendarId, QueueId};
@@ -18,6 +19,7 @@ pub struct RuleEngine {
     calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
     ticket_policy: TicketPolicy,
     reception: Option<ReceptionPolicy>,
+    reply_limits: ReplyLimits,
     /// The positions of the message rules without a condition about words.
     rules_for_any_text: Vec<usize>,
     /// Finds the positions of the other message rules.
@@ -47,6 +49,7 @@ impl RuleEngine {
             calendars,
             ticket_policy,
             reception: None,
+            reply_limits: ReplyLimits::new(),
             rules_for_any_text,
             rules_by_word,
         }
@@ -58,6 +61,14 @@ impl RuleEngine {
 
     pub fn with_reception(self, reception: Option<ReceptionPolicy>) -> Self {
         Self { reception, ..self }
+    }
+
+    pub fn with_reply_limits(self, reply_limits: ReplyLimits) -> Self {
+        Self { reply_limits, ..self }
+    }
+
+    pub fn reply_limits(&self) -> &ReplyLimits {
+        &self.reply_limits
     }
 
     pub fn reception(&self) -> Option<&ReceptionPolicy> {

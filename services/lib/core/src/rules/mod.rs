@@ -13,6 +13,7 @@ mod delay;
 mod engine;
 mod invitation;
 mod question;
+mod reply_limits;
 pub mod texts;
 mod trigger;
 mod variants;
@@ -28,6 +29,7 @@ pub use question::{
     AGREEING_CHOICE, AnswerInput, GivenAnswer, PERSON_CHOICE, Question, QuestionChoice,
     QuestionKind,
 };
+pub use reply_limits::{ReplyLimit, ReplyLimits};
 pub use texts::fill_in_name;
 pub use trigger::RuleTrigger;
 

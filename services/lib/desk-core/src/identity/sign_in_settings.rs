@@ -29,9 +29,25 @@ pub struct SignInSettings {
     pub api_keys: Vec<ApiKeyRecord>,
     /// The id of the newest key, even if it was revoked. No id is used twice.
     pub last_api_key_id: ApiKeyId,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub bots_with_revoked_keys: BTreeSet<AgentId>,
 }
 
 impl SignInSettings {
+    /// Also works for a key that a restore has lost, whose tokens would otherwise pass as new.
+    pub fn revoke_api_key(&mut self, id: ApiKeyId) {
+        let revoked = self.api_keys.iter().find(|key| key.id == id);
+        self.bots_with_revoked_keys.extend(revoked.map(|key| key.bot));
+        self.api_keys.retain(|key| key.id != id);
+        self.last_api_key_id = self.last_api_key_id.max(id);
+    }
+
+    /// The bots whose last key was revoked.
+    pub fn bots_without_keys(&self) -> impl Iterator<Item = AgentId> {
+        let bots = self.bots_with_revoked_keys.iter().copied();
+        bots.filter(move |bot| self.api_keys.iter().all(|key| key.bot != *bot))
+    }
+
     /// Whether the account exists only for keys that cannot answer as a bot.
     pub fn is_integration_account(&self, account: AgentId) -> bool {
         let mut keys = self.api_keys.iter().filter(|key| key.bot == account).peekable();
@@ -114,6 +130,9 @@ pub struct ApiKeyRecord {
     pub scopes: BTreeSet<ApiKeyScope>,
     /// SHA-256 of the key's secret part. That is random, so a slow hash would add nothing.
     pub key_hash: [u8; 32],
+    /// The person who has seen the secret. `None` for a key from before this was recorded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created_by: Option<AgentId>,
     pub created_at: Timestamp,
     pub expires_at: Option<Timestamp>,
 }

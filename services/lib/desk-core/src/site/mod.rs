@@ -39,7 +39,7 @@ use frontdesk_core::opening_hours::{CalendarList, OpeningHours};
 use frontdesk_core::protocol_limits::MAX_SNOOZE_TIME;
 use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::queue_routes::{MAX_ROUTES, QueueRoute};
-use frontdesk_core::rules::SiteRules;
+use frontdesk_core::rules::{ReplyLimit, ReplyLimits, SiteRules};
 use frontdesk_core::setting_schema::{Format, MapKeys};
 use frontdesk_core::tickets::TicketSettings;
 use frontdesk_core::time::{Millis, Timestamp};
@@ -89,6 +89,11 @@ pub struct SiteConfig {
     #[schemars(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_further_site: bool,
+    /// Follows from the accounts, which the engine does not know. A transaction that changes an
+    /// account's rights also stores the site, after `update_reply_limits`.
+    #[schemars(skip)]
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub reply_limits: ReplyLimits,
     /// The name of the site in emails and pages. Stays as it is if absent.
     #[schemars(extend("default" = null))]
     pub title: String,
@@ -173,6 +178,7 @@ impl Default for SiteConfig {
             mailboxes: Vec::new(),
             removed_addresses: BTreeMap::new(),
             is_further_site: false,
+            reply_limits: ReplyLimits::new(),
             title: String::new(),
             languages: Vec::new(),
             outdated_translations: BTreeMap::new(),
@@ -224,6 +230,7 @@ impl SiteConfig {
         (self.sign_in, self.push_key) = (current.sign_in.clone(), current.push_key.clone());
         self.is_further_site = current.is_further_site;
         self.models = current.models.clone();
+        self.reply_limits = current.reply_limits.clone();
         self.channels = current.channels.clone();
         self.mailboxes = current.mailboxes.clone();
         self.mailboxes.retain(|kept| self.email.find_incoming_address(&kept.address).is_some());
@@ -245,7 +252,21 @@ impl SiteConfig {
         Arc::make_mut(&mut self.rules).set_in_force_times(&current.rules, now);
     }
 
+    pub fn update_reply_limits<'a>(&mut self, changed: impl IntoIterator<Item = &'a AgentAccount>) {
+        for account in changed {
+            self.reply_limits.remove(&account.id);
+            let limit = ReplyLimit::of_account(account.role, account.disabled);
+            self.reply_limits.extend(limit.map(|limit| (account.id, limit)));
+            if !account.profile.bot {
+                self.sign_in.bots_with_revoked_keys.remove(&account.id);
+            }
+        }
+    }
+
     pub fn to_engine_config(&self) -> EngineConfig {
+        let mut reply_limits = self.reply_limits.clone();
+        reply_limits.extend(self.sign_in.bots_without_keys().map(|bot| (bot, ReplyLimit::Never)));
+
         EngineConfig {
             id: self.id.clone(),
             queues: self.queues.clone(),
@@ -256,6 +277,7 @@ impl SiteConfig {
             tickets: self.tickets.clone(),
             away_after_missed: self.away_after_missed,
             keep_card_numbers: self.privacy.keep_card_numbers,
+            reply_limits,
         }
     }
 

@@ -52,6 +52,8 @@ pub enum ChangeTopic {
     Accounts,
     /// The end of single sign-ins. It is frequent in a large team, and changes no profile.
     SignIns,
+    /// Access that no process caches, such as an invitation or a block. Only the erasure log reads it.
+    Access,
     /// Data that gateways push to open workspaces, and that no courier sends them: team rooms,
     /// saved views, and the companies in lists.
     Workspaces,

@@ -1,6 +1,7 @@
 //! Replies that wait for their time: "undo send" and "send later". Such a reply is no answer yet, so
 //! the turn and the clocks stay as they are. It must never leave by itself after a message or a
-//! change of recipients that its author has not seen.
+//! change of recipients that its author has not seen, nor after its author has lost the right to send
+//! it.
 //!
 //! A scheduled reply is the staff-only event `ReplyScheduled` with a timer, so it survives a crash
 //! like any other event. If the customer writes again before it is due, the append that stores that
@@ -21,6 +22,7 @@ use crate::email_address::EmailAddress;
 use crate::ids::{ClientMsgId, Seq};
 use crate::principal::{Participant, ParticipantKind};
 use crate::protocol_limits::MAX_SNOOZE_TIME;
+use crate::rules::{ReplyLimit, ReplyLimits};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -217,6 +219,22 @@ impl ScheduledReplies {
 
     pub(crate) fn events_for_holding_all_replies(&self, lifecycle: &Lifecycle) -> Vec<EventBody> {
         self.events_for_hold(lifecycle, |_| true)
+    }
+
+    pub(crate) fn events_for_forbidden_replies(
+        &self,
+        lifecycle: &Lifecycle,
+        limits: &ReplyLimits,
+    ) -> Vec<EventBody> {
+        self.events_for_hold(lifecycle, |unsent| {
+            match unsent.author.agent_id().and_then(|author| limits.get(&author)) {
+                None => false,
+                Some(ReplyLimit::Never) => true,
+                Some(ReplyLimit::OnlyAsAssignee) => {
+                    lifecycle.assignee().is_none_or(|assignee| assignee.id != unsent.author.id)
+                }
+            }
+        })
     }
 
     /// Holds the replies that these events, which are already applied, have made doubtful.

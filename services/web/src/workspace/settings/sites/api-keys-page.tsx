@@ -6,6 +6,7 @@ import { useState } from "preact/hooks";
 import { describeTime } from "../../dates";
 import { useQuery } from "../../store/use-workspace";
 import {
+  Badge,
   Button,
   Card,
   CheckboxGroup,
@@ -79,9 +80,11 @@ export default function ApiKeysPage() {
                   <span class="muted">
                     {key.scopes?.map((scope) => t.optional(`scope.${scope}`)).join(", ")} ·{" "}
                     {t("createdAt", { time: describeTime(key.createdAt) })}
+                    {key.creatorEmail && ` · ${t("keyCreator", { email: key.creatorEmail })}`}
                   </span>
                   <span class="muted">{describeUseAndExpiry(key)}</span>
                 </span>
+                {key.creatorLostAccess && <Badge tone="bad">{t("keyCreatorLeft")}</Badge>}
                 <ConfirmButton
                   danger
                   class="secondary danger"

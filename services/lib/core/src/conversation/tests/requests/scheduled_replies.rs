@@ -5,7 +5,7 @@ use crate::conversation::tests::fixtures::channels::{email_command, received_ema
 use super::*;
 use crate::ids::Seq;
 use crate::principal::Audience;
-use crate::rules::RuleEngine;
+use crate::rules::{ReplyLimit, ReplyLimits, RuleEngine};
 use crate::time::Millis;
 
 fn set_copies(addresses: &[&str]) -> Command {
@@ -43,6 +43,25 @@ fn run_timers_at(chat: &mut ChatWithRules, secs: u64) -> Vec<String> {
 }
 
 const SENT_AND_RESOLVED: [&str; 3] = ["Tomorrow", "BlindCopiesSent", "resolved Answered"];
+
+#[test]
+fn reply_is_held_if_its_author_has_lost_the_right_to_send_it() {
+    let ann = agent_participant(ANN).agent_id().unwrap();
+    let colleagues_resolve = (agent_origin(ANN + 1), Command::RESOLVE);
+    for (origin, command) in [(Origin::System, Command::CheckTimers), colleagues_resolve] {
+        let (mut chat, _) = email_with_scheduled_reply(10);
+        let limits = ReplyLimits::from([(ann, ReplyLimit::Never)]);
+        chat.engine = RuleEngine::new(rules_with_questions(vec![]), BTreeMap::new())
+            .with_reply_limits(limits);
+
+        chat.now_secs = 110;
+        let lines = chat.run_command(&origin, &command);
+
+        assert!(!lines.iter().any(|line| line == "Tomorrow"), "{lines:?}");
+        let is_hold = |body: &EventBody| matches!(body, EventBody::ReplyStopped { held: true, .. });
+        assert!(chat.events.iter().any(|event| is_hold(&event.body)));
+    }
+}
 
 #[test]
 fn timer_sends_the_reply_once_in_its_authors_name() {

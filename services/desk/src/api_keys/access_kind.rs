@@ -1,0 +1,43 @@
+//! The access that API keys give, for the erasure log.
+
+use crate::error::DeskError;
+use crate::removals::{AccessFacts, AccessKind, LoggedFact, LoggedFacts, change_site_again};
+use crate::store::DeskStore;
+use async_trait::async_trait;
+use frontdesk_core::ids::SiteId;
+use frontdesk_desk_core::identity::sign_in_settings::ApiKeyId;
+use frontdesk_desk_core::site::SiteConfig;
+use serde_json::Value;
+
+/// A key never changes, so its fact has no value.
+pub(crate) struct UnrevokedApiKeys;
+
+#[async_trait]
+impl AccessKind for UnrevokedApiKeys {
+    fn name(&self) -> &'static str {
+        "api_keys"
+    }
+
+    async fn read_facts(&self, _: &DeskStore, site: &SiteConfig) -> Result<AccessFacts, DeskError> {
+        Ok(site.sign_in.api_keys.iter().map(|key| (key.id.to_string(), Value::Null)).collect())
+    }
+
+    async fn remove_again(
+        &self,
+        store: &DeskStore,
+        site: &SiteId,
+        logged: &LoggedFacts,
+    ) -> Result<(), DeskError> {
+        change_site_again(store, site, |config| {
+            for (name, fact) in logged {
+                if *fact == LoggedFact::Removed
+                    && let Ok(id) = name.parse::<u32>()
+                {
+                    config.sign_in.revoke_api_key(ApiKeyId(id));
+                }
+            }
+            Ok(Vec::new())
+        })
+        .await
+    }
+}
