@@ -1,8 +1,8 @@
 """P15: access that was removed stays removed, after a restore and in work that was stored earlier.
 
-Each function in `REMOVALS` gives some access, and returns two functions: one removes that access, and
-the other tells whether it still works. The test fails if a kind of access that the desk has registered
-is not removed by any of them.
+Each function in `REMOVALS` gives some access, and returns two functions: one removes that access,
+and the other tells whether it still works. The test also fails if the desk has registered a kind of
+access that none of them removes.
 """
 
 import json
@@ -195,7 +195,7 @@ def rotated_identity_secret(server):
     claims = {"sub": "ada", "exp": int(time.time()) + 3_000}
     token = jwt.encode(claims, server.identity_secret)
     request = {"siteKey": server.ready["siteKey"], "identityToken": token}
-    [secret] = server.call("GET", "/v1/identitySecrets")["secrets"]
+    [secret] = server.call("GET", "/v1/identitySecrets")["identitySecrets"]
     return (
         lambda: server.call("DELETE", f"/v1/identitySecrets/{secret['id']}"),
         lambda: is_accepted(server.send("POST", "/v1/auth:issueVisitorToken", request)),
@@ -219,7 +219,7 @@ def blocked_visitor(server):
     request = {"siteKey": server.ready["siteKey"]}
     token = server.call("POST", "/v1/auth:issueVisitorToken", request)["token"]
     send_frame(server, token, "start", {"conversationId": (chat := new_conversation_id())})
-    block = {"conversationId": chat, "reason": "Rude", "duration": "3600s"}
+    block = {"conversationId": chat, "reason": "Very rude", "duration": "3600s"}
     return (
         lambda: server.call("POST", "/v1/blocks", block),
         lambda: "blocks" not in server.call("GET", "/v1/blocks"),
@@ -316,11 +316,13 @@ def test_every_removal_of_access_outlasts_a_restore(cluster_folder, command):
     with server:
         assert not list_working()
         assert stayer.has_token() and read_settings(server)["title"] != "After the backup"
-        registered = json.loads(run_sql(server, "SELECT digests FROM known_access"))
+        select = "SELECT digests FROM known_access WHERE site = 'demo'"
+        registered = json.loads(run_sql(server, select))
 
     entries = [json.loads(file.read_text()) for file in log.glob("*.json")]
     assert {kind for entry in entries for kind in entry.get("access", {})} == registered.keys()
-    assert not re.search("argon2|shop.example|crm.example|Rude", str([e.get("access") for e in entries]))
+    logged = str([entry.get("access") for entry in entries])
+    assert not re.search(r"\$argon2|\.example|Very rude", logged)
 
 
 def test_leavers_reply_is_held_and_their_keys_are_listed(tmp_path):

@@ -1,6 +1,7 @@
 // The settings of one member of the team.
 
 import { useState } from "preact/hooks";
+import { useQuery } from "../../store/use-workspace";
 import type { DocumentPath } from "../document/document-path";
 import type { DocumentAgent } from "../document/site-document";
 import {
@@ -9,6 +10,7 @@ import {
   ConfirmButton,
   EmptyState,
   ListEditor,
+  Notice,
   NumberField,
   Page,
   Setting,
@@ -67,8 +69,20 @@ export function PersonPage({ email, isInvited }: { email: string; isInvited: boo
           help={t("disableHelp")}
           {...document.bindSwitch(at("disabled"))}
         />
+        {document.draft.agents?.[index]?.disabled && <CreatedKeys email={email} />}
       </Card>
     </Page>
+  );
+}
+
+// These keys are not revoked with the account, because the shop may depend on them.
+function CreatedKeys({ email }: { email: string }) {
+  const keys = useQuery("ListApiKeys", {}).data?.keys?.filter((key) => key.creatorEmail === email);
+  if (!keys?.length) return null;
+  return (
+    <Notice action={<a href={settingsHref("keys")}>{common("page.keys")}</a>}>
+      {t("createdKeys", { names: keys.map((key) => key.bot?.name).join(", ") })}
+    </Notice>
   );
 }
 
