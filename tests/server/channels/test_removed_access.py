@@ -187,7 +187,9 @@ def revoked_api_key(server):
     created = server.call("POST", "/v1/apiKeys", request)
     return (
         lambda: server.call("DELETE", f"/v1/apiKeys/{created['key']['id']}"),
-        lambda: is_accepted(server.send("GET", "/v1/conversations", None, bearer(created["apiKey"]))),
+        lambda: is_accepted(
+            server.send("GET", "/v1/conversations", None, bearer(created["apiKey"]))
+        ),
     )
 
 

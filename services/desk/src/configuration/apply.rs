@@ -217,10 +217,10 @@ fn plan_change(checked: SiteDocument, current: &CurrentConfig) -> Result<Planned
     let mut accounts: BTreeMap<_, _> = current.accounts.iter().map(|a| (&a.email, a)).collect();
     changed_accounts.retain(|account| accounts.get(&account.email) != Some(&account));
     accounts.extend(changed_accounts.iter().chain(&new_accounts).map(|a| (&a.email, a)));
-    let document = export::export_json(&checked.site, accounts.into_values())?;
-    let change_lines = describe_changes(&current.history_entry.document, &document);
 
     let mut site = checked.site;
-    site.update_reply_limits(changed_accounts.iter().chain(&new_accounts));
+    site.update_reply_limits(accounts.values().copied());
+    let document = export::export_json(&site, accounts.into_values())?;
+    let change_lines = describe_changes(&current.history_entry.document, &document);
     Ok(PlannedChange { site, changed_accounts, new_accounts, document, change_lines })
 }
