@@ -58,7 +58,10 @@ async fn uploaded_files_are_served_safely() {
         assert!(download.header("content-type").starts_with("text/plain"));
         assert!(download.header("content-disposition").starts_with("attachment; "));
         assert_eq!(download.header("x-content-type-options"), "nosniff");
-        assert!(download.header("content-security-policy").contains("sandbox"));
+        let policy = download.header("content-security-policy");
+        for directive in ["sandbox", "base-uri 'none'", "frame-ancestors 'none'"] {
+            assert!(policy.contains(directive), "{policy}");
+        }
         assert_eq!(download.header("set-cookie"), "");
     }
 

@@ -31,8 +31,9 @@ async fn strangers_reach_only_public_articles() {
         }
     }
 
-    let sitemap = http.get("/help/demo/sitemap.xml").await.body_text();
-    assert!(sitemap.contains("<loc>https://help.shop.example/help/demo/de/open</loc>"));
+    let sitemap = http.get("/help/demo/sitemap.xml").await;
+    assert_eq!(sitemap.header("content-type"), "application/xml; charset=utf-8");
+    assert!(sitemap.body_text().contains("<loc>https://help.shop.example/help/demo/de/open</loc>"));
     for slug in ["secret-staff", "secret-draft"] {
         assert_eq!(http.get(&format!("/help/demo/de/{slug}")).await.status, 404);
         let request = json!({ "siteKey": server.ready_message().site_key, "slug": slug });

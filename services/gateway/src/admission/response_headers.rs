@@ -7,11 +7,13 @@ use std::time::Duration;
 use tower_http::cors::{Any, CorsLayer};
 use tower_http::set_header::SetResponseHeaderLayer;
 
-/// The policy for responses that are not pages: nothing runs or loads.
-const NO_PAGE_CSP: &str = "default-src 'none'; frame-ancestors 'none'";
-/// One year. Sent only when the gateway itself serves TLS; otherwise the proxy in front must send
-/// it.
-const HSTS: (HeaderName, &str) = (header::STRICT_TRANSPORT_SECURITY, "max-age=31536000");
+/// The policy for responses that are not pages: nothing runs or loads. Every policy names
+/// `base-uri` and `frame-ancestors`, because `default-src` covers neither.
+const NO_PAGE_CSP: &str = "default-src 'none'; base-uri 'none'; frame-ancestors 'none'";
+/// One year. Sent only when the gateway itself serves TLS. Behind a proxy, the host name may be the
+/// shop's, so only the proxy can know whether all its subdomains have HTTPS.
+const HSTS: (HeaderName, &str) =
+    (header::STRICT_TRANSPORT_SECURITY, "max-age=31536000; includeSubDomains");
 /// How long browsers may cache the answer to a preflight request.
 const PREFLIGHT_CACHE_TIME: Duration = Duration::from_secs(600);
 

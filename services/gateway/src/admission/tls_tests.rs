@@ -107,7 +107,8 @@ async fn tls_gateway_sends_hsts_header() {
     stream.write_all(request).await.unwrap();
     let answer = String::from_utf8_lossy(&read_until_closed(&mut stream).await).to_lowercase();
     assert!(answer.starts_with("http/1.1 200"), "{answer}");
-    assert!(answer.contains("\r\nstrict-transport-security: max-age="), "{answer}");
+    let header = "\r\nstrict-transport-security: max-age=31536000; includesubdomains\r\n";
+    assert!(answer.contains(header), "{answer}");
 }
 
 /// Reads until the server closes the connection in any way.

@@ -57,7 +57,22 @@ fn not_found_page(depth: usize) -> Response {
          <p><a href=\"./{root}\">Open the workspace</a></p></main></html>"
     );
     let style_hash = STANDARD.encode(digest(&SHA256, PAGE_STYLE.as_bytes()));
-    let policy =
-        format!("default-src 'none'; style-src 'sha256-{style_hash}'; frame-ancestors 'none'");
+    let policy = format!(
+        "default-src 'none'; style-src 'sha256-{style_hash}'; base-uri 'none'; \
+         frame-ancestors 'none'"
+    );
     (StatusCode::NOT_FOUND, [(header::CONTENT_SECURITY_POLICY, policy)], Html(page)).into_response()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn not_found_page_forbids_framing_and_another_base() {
+        let page = not_found_page(0);
+
+        let policy = page.headers()[header::CONTENT_SECURITY_POLICY].to_str().unwrap();
+        assert!(policy.ends_with("base-uri 'none'; frame-ancestors 'none'"), "{policy}");
+    }
 }

@@ -375,6 +375,7 @@ async fn every_answer_has_security_headers() {
 
         let policy = answer.header("content-security-policy");
         assert!(policy.starts_with("default-src 'none'"), "{context}");
+        assert!(policy.contains("base-uri 'none'"), "{context}");
         assert!(
             policy.contains("frame-ancestors 'none'")
                 || path.starts_with("/demo")

@@ -31,7 +31,7 @@ use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode
 use std::sync::Arc;
 
 /// Prevents an opened file from running scripts, loading resources or being framed.
-const DOWNLOAD_CSP: &str = "default-src 'none'; sandbox";
+const DOWNLOAD_CSP: &str = "default-src 'none'; base-uri 'none'; frame-ancestors 'none'; sandbox";
 const EVENTS_PER_PAGE: u32 = 100;
 
 pub(crate) async fn serve_attachment_upload(

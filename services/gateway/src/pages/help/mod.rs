@@ -102,7 +102,8 @@ impl<'s> HelpVisit<'s> {
                 @for address in urls { url { loc { (address) } } }
             }
         };
-        Ok(([(header::CONTENT_TYPE, "application/xml")], sitemap.into_string()).into_response())
+        let headers = [(header::CONTENT_TYPE, "application/xml; charset=utf-8")];
+        Ok((headers, sitemap.into_string()).into_response())
     }
 }
 

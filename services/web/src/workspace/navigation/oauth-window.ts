@@ -1,9 +1,11 @@
 // Brings an OAuth provider's answer from the sign-in window to the tab that has opened it. They use
 // a channel, because a provider's pages may cut the window off from its opener.
 
+import { createRandomId } from "@frontdesk/client/staff";
+
 const STATE_PREFIX = "frontdesk-oauth.";
 
-export const createOauthState = () => STATE_PREFIX + crypto.randomUUID();
+export const createOauthState = () => STATE_PREFIX + createRandomId();
 
 /** Closes this window if a provider has sent it back with an answer. */
 export function handOverOauthAnswer(): void {
