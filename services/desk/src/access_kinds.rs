@@ -2,7 +2,7 @@
 //! this list with the schemas and the settings, so that a new table or setting cannot be forgotten.
 
 use crate::removals::AccessKind;
-use crate::{accounts, api_keys, blocks, configuration, sign_in, sites};
+use crate::{accounts, api_keys, blocks, configuration, rooms, sign_in, sites};
 
 /// In the order of a replay. A deleted site comes first, because nothing else matters to it.
 pub(crate) const ACCESS_KINDS: &[&dyn AccessKind] = &[
@@ -16,6 +16,7 @@ pub(crate) const ACCESS_KINDS: &[&dyn AccessKind] = &[
     &sign_in::access_kinds::LinkedIdentities,
     &api_keys::access_kind::UnrevokedApiKeys,
     &configuration::access_kind::SettingsWithAccess,
+    &rooms::access_kind::RoomMemberships,
     &blocks::access_kind::BlockedVisitors,
 ];
 
@@ -29,7 +30,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     /// The table that each kind reads.
-    const TABLES_OF_KINDS: [(&str, &str); 11] = [
+    const TABLES_OF_KINDS: [(&str, &str); 12] = [
         ("accounts", "accounts"),
         ("api_keys", "sites"),
         ("blocks", "visitor_blocks"),
@@ -37,6 +38,7 @@ mod tests {
         ("identities", "identity_bindings"),
         ("password_links", "password_links"),
         ("passwords", "accounts"),
+        ("room_members", "room_members"),
         ("settings", "sites"),
         ("sign_ins", "sign_ins"),
         ("tokens", "accounts"),

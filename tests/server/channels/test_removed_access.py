@@ -228,6 +228,19 @@ def blocked_visitor(server):
     )
 
 
+def removed_room_member(server):
+    kim = Colleague(server, "restricted_agent")
+    room = server.call("POST", "/v1/rooms", {"name": "Secrets"})["roomId"]
+    path = f"/v1/rooms/{room}/members"
+    listed = server.call("GET", path)["restrictedAgents"]
+    member = {"colleagueId": listed[0]["colleagueId"]}
+    server.call("POST", path, member | {"isMember": True})
+    return (
+        lambda: server.call("POST", path, member),
+        lambda: b"Secrets" in kim.send("GET", "/v1/rooms").body,
+    )
+
+
 def deleted_site(server):
     site = create_site(server)
     return (
@@ -271,6 +284,7 @@ REMOVALS = [
     deleted_webhook,
     deleted_channel,
     blocked_visitor,
+    removed_room_member,
     deleted_site,
 ]
 

@@ -11,6 +11,7 @@ use frontdesk_core::ids::AgentId;
 use frontdesk_desk_store::desk::{Row, StoreResult};
 use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
+use frontdesk_runtime::changes::ChangeTopic;
 use serde_json::json;
 use std::collections::BTreeSet;
 use uuid::Uuid;
@@ -90,6 +91,7 @@ pub(super) async fn set_room_member(
             id
         )
     };
+    let change = change.changing(site, ChangeTopic::Access);
     store.transaction(with_room_pushes(vec![change], site, &BTreeSet::from([colleague]))).await?;
     Ok(room)
 }

@@ -12,6 +12,7 @@
 //! restart may lose it.
 
 mod access;
+pub(crate) mod access_kind;
 mod store;
 #[cfg(test)]
 mod tests;
