@@ -117,9 +117,14 @@ def chatting(step, allowed_failures=()):
         wait_for_rollout()
         # At least one chat starts afterwards.
         time.sleep(4)
-        run(f"{KUBECTL} delete {re.search('job/load-test-[0-9a-f]+', log.read_text())[0]} --wait=false")
+        # Deleting the Job would send the same signal. But a followed log can end before the long report does, so the
+        # pod must stay for a second reading.
+        job = re.search("job/(load-test-[0-9a-f]+)", log.read_text())[1]
+        [pod] = list_objects(f"pods -l batch.kubernetes.io/job-name={job}")
+        run(f"{KUBECTL} patch pod {pod['metadata']['name']} -p 'spec: {{activeDeadlineSeconds: 1}}'")
         process.wait(150)
-    text = log.read_text()
+    text = run(f"{KUBECTL} logs {pod['metadata']['name']}")
+    run(f"{KUBECTL} delete job {job} --wait=false")
     assert "\n{" in text and "deleted the site" in text, text
     result, _ = json.JSONDecoder().raw_decode(text, text.index("\n{") + 1)
     audit, counters = result["audit"], result["counters"]

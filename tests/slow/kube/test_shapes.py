@@ -51,6 +51,10 @@ def run_sql(statement, database="frontdesk"):
     return run(f"kubectl -n frontdesk-engines exec deploy/postgres -- psql -U frontdesk -d {database} -Atc '{statement}'")
 
 
+def last_pause_seconds():
+    return float(TABLE_ROWS[-1].split("|")[4].split()[0])
+
+
 def list_commands():
     return sorted(command for command, _ in pod_ids())
 
@@ -121,11 +125,15 @@ def test_move_to_nodes(site):
     assert server == pod_ids()
 
     # Nobody can sign in during the copy. Live chats then return to their queue, so their agents' messages are rejected.
-    with chatting("move from `single` to `nodes`", allowed_failures=("sign-ins failed", "rejected.count")):
+    with chatting("move from `single` to `nodes`", allowed_failures=("sign-ins failed", "rejected.count", "receipt.max")):
+        started_at = time.monotonic()
         apply_values(move)
+        move_seconds = time.monotonic() - started_at
         assert "The move is complete" in apply_values({"shape": "single"}, fails=True)
         apply_values(NODES)
 
+    # This move stops the desk on purpose, so the minute that a message may take in the other steps begins after it.
+    assert last_pause_seconds() < move_seconds + 60, TABLE_ROWS[-1]
     assert list_commands() == ["node"] * 3 and len(voter_pods()) == 3
     revision = json.loads(run(f"{HELM} status frontdesk -o json"))["version"]
     assert "does not read" in run(f"{HELM} rollback frontdesk 1", fails=True)
@@ -149,4 +157,4 @@ def test_move_to_roles(nodes):
     assert list_commands() == ["courier", "desk", "gateway", *["presence"] * 3, "queueing", "routing", "sessions"]
     assert len(voter_pods()) == 3 and len(list_objects("statefulsets")) == 1
     # Clients reconnect and shards move, as in any upgrade. A pod that was missed would take far longer.
-    assert float(TABLE_ROWS[-1].split("|")[4].split()[0]) < 5, TABLE_ROWS[-1]
+    assert last_pause_seconds() < 5, TABLE_ROWS[-1]
