@@ -6,7 +6,8 @@
 //! next load from the verdicts so far. Both are pure, and the command line runs the steps.
 //!
 //! For example, a server that can do 30 chats a second holds 20 and 28, and breaks at 39.2 and
-//! 33.13. It also breaks at 30.46 and holds 29.2, which is within 5 % of that, so 29.2 is its limit.
+//! 33.13. It also breaks at 30.46 and holds 29.2, which is within 5 % of that. When 30.46 has
+//! broken a second time, 29.2 is its limit.
 
 mod search;
 mod step_plan;

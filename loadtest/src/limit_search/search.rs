@@ -1,6 +1,10 @@
 //! Chooses the load of each step. The load rises until a step does not hold, and then the search
 //! halves the gap between the highest load that held and the lowest that did not.
 //!
+//! One short stall of the machine can break a step far below the limit, and the search would never
+//! look above that step again. So the load that ends the search must break twice. If it holds the
+//! second time, the search goes on from there.
+//!
 //! A step in which the generator was too slow says nothing about the server. It is repeated once,
 //! because another program may have disturbed it. After that it bounds the search like a step that
 //! broke, since the server may break below it. But it never serves as the evidence for a limit.
@@ -101,6 +105,9 @@ impl LimitSearch {
         if !is_precise && held < middle && middle < load {
             return SearchMove::RunStep(middle);
         }
+        if self.count_steps_at(load) == 1 {
+            return SearchMove::RunStep(load);
+        }
         SearchMove::End(match verdict {
             StepVerdict::GeneratorTooSlow => LimitOutcome::GeneratorTooSlow { load },
             _ => LimitOutcome::Found { limit: held, broke_at: load },
@@ -153,7 +160,7 @@ mod tests {
     fn load_rises_and_then_closes_in_on_the_limit() {
         let (outcome, loads) = search_with(RATES, |load| verdict_of(load, 30.0, 1e9));
 
-        assert_eq!(loads, [20.0, 28.0, 39.2, 33.13, 30.46, 29.2]);
+        assert_eq!(loads, [20.0, 28.0, 39.2, 33.13, 30.46, 29.2, 30.46]);
         assert_eq!(outcome, LimitOutcome::Found { limit: 29.2, broke_at: 30.46 });
     }
 
@@ -181,6 +188,16 @@ mod tests {
             search_with(RATES, |load| disturbance.take().unwrap_or(verdict_of(load, 30.0, 1e9)));
 
         assert_eq!(loads[..3], [20.0, 20.0, 28.0]);
+        assert_eq!(outcome, LimitOutcome::Found { limit: 29.2, broke_at: 30.46 });
+    }
+
+    #[test]
+    fn one_stall_does_not_lower_the_limit() {
+        let mut stall = Some(StepVerdict::Broke);
+
+        let (outcome, _) =
+            search_with(RATES, |load| stall.take().unwrap_or(verdict_of(load, 30.0, 1e9)));
+
         assert_eq!(outcome, LimitOutcome::Found { limit: 29.2, broke_at: 30.46 });
     }
 
