@@ -25,6 +25,7 @@ const CONVERTED_BY_HAND: &[&str] = &[
     "PendingAction",
     "Principal",
     "QueuedReason",
+    "ReadableQueueList",
     "Recipients",
     "RequiredSkills",
     "RuleFired",
