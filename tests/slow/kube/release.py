@@ -111,27 +111,31 @@ def chatting(step, allowed_failures=()):
     """Runs the harness through the gateways' service. Its audit must find nothing.
 
     `allowed_failures` has words of the other reasons for which the run may fail."""
-    command = f"{START_JOB} '{HERE}/chats.toml' --target=http://frontdesk-gateway -- --json=/dev/stdout"
+    command = f"{START_JOB} '{HERE}/chats.toml' --target=http://frontdesk-gateway"
     with in_background(command, r"(?m)^ +0:05 ") as (process, log):
         yield
         wait_for_rollout()
         # At least one chat starts afterwards.
         time.sleep(4)
-        # Deleting the Job would send the same signal. But a followed log can end before the long report does, so the
-        # pod must stay for a second reading.
-        job = re.search("job/(load-test-[0-9a-f]+)", log.read_text())[1]
-        [pod] = list_objects(f"pods -l batch.kubernetes.io/job-name={job}")
-        run(f"{KUBECTL} patch pod {pod['metadata']['name']} -p 'spec: {{activeDeadlineSeconds: 1}}'")
+        run(f"{KUBECTL} delete {re.search('job/load-test-[0-9a-f]+', log.read_text())[0]} --wait=false")
         process.wait(150)
-    text = run(f"{KUBECTL} logs {pod['metadata']['name']}")
-    run(f"{KUBECTL} delete job {job} --wait=false")
-    assert "\n{" in text and "deleted the site" in text, text
-    result, _ = json.JSONDecoder().raw_decode(text, text.index("\n{") + 1)
-    audit, counters = result["audit"], result["counters"]
-    pause, wait = (result["latencies"][kind]["max_us"] / 1e6 for kind in ("receipt", "assignment"))
-    lost = sum(audit["violations"].get(kind, 0) for kind in ("lost", "undelivered"))
-    TABLE_ROWS.append(f"| {step} | {audit['messages_acknowledged']:,} | {lost} | {pause:.1f} s | {wait:.1f} s |")
+    text = log.read_text()
+    assert "deleted the site" in text and "(exit status" in text, text
+    check_report(step, text, allowed_failures)
+
+
+def check_report(step, text, allowed_failures):
+    """Reads the summary instead of the JSON, because containerd drops the end of a long output when its container exits."""
+
+    def figure(pattern):
+        return float(re.search(pattern.replace("#", "([0-9.,]+)"), text, re.M)[1].replace(",", ""))
+
+    read, acknowledged = figure("with # messages read back"), figure("compared with # acknowledged")
+    pause, wait = figure("^receipt.max < 60s +# s"), figure("^assignment.max < 60s +# s")
+    TABLE_ROWS.append(f"| {step} | {acknowledged:,.0f} | {max(acknowledged - read, 0):.0f} | {pause:.1f} s | {wait:.1f} s |")
+
     allowed = "|".join(["was stopped", *allowed_failures])
-    assert [reason for reason in result["reasons"] if not re.search(allowed, reason["text"])] == [], text[-3000:]
-    assert audit["messages_read"] >= audit["messages_acknowledged"] > 0
-    assert counters["assigned"] >= counters["started"] - 1, counters
+    reasons = re.findall("^- (.*)", text, re.M)
+    assert reasons and [reason for reason in reasons if not re.search(allowed, reason)] == [], text[-3000:]
+    assert read >= acknowledged > 0
+    assert figure("^assigned +#") >= figure("^started +#") - 1, text[-3000:]
