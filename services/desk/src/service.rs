@@ -6,7 +6,6 @@ use crate::conversation_links::{load_conversation_link, store_conversation_link}
 use crate::identity_secrets::{delete_identity_secret, store_identity_secret};
 use crate::inbox::build_inbox_push;
 use crate::standalone_desk::StandaloneDesk;
-use crate::validate;
 use frontdesk_core::ids::{
     AgentId, ArticleId, AttachmentId, ConversationId, Seq, SiteId, VisitorId,
 };

@@ -185,7 +185,7 @@ async fn get_import_report(
 }
 
 fn job_id(call: &ApiCall, login: &v1::ImportLogin) -> Uuid {
-    import_job_id(call.site(), &name_import_source(call.site(), login))
+    import_job_id(call.site(), &name_import_source(login))
 }
 
 async fn load_job(call: &ApiCall, id: &str) -> Result<StoredImport, DeskError> {
