@@ -1,5 +1,7 @@
 //! Tests the verdicts of files and pictures against a stand-in for `clamd`.
 
+#![expect(clippy::disallowed_methods, reason = "tasks of tests need no names")]
+
 use super::scans::{AttachmentScans, find_checked_attachment};
 use super::store_tests::sample_attachment_record;
 use crate::images::{store_agent_picture, store_uploaded_image};

@@ -1,6 +1,8 @@
 //! A stand-in for `clamd` in tests. Its answers are those of ClamAV 1.4, which the suite
 //! `slow/virus_scanner` runs.
 
+#![expect(clippy::disallowed_methods, reason = "tasks of tests need no names")]
+
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
