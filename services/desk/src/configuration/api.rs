@@ -142,6 +142,9 @@ mod tests {
             ("email: agent@demo.example, role: supervisor", true),
             ("email: lead@a.example, role: administrator", true),
             ("email: boss@a.example, role: agent", true),
+            ("email: lead@a.example, role: agent", true),
+            ("email: lead@a.example, role: supervisor, disabled: true", true),
+            ("email: agent@demo.example, bot: true", true),
             ("email: agent@demo.example, disabled: true", false),
         ] {
             let request = listing(&format!("{{ name: A, {agent} }}"));

@@ -83,6 +83,12 @@ pub(super) fn describe_closed_account_change(
         Some(old) if old.role == UserRole::Administrator && access(old) != access(new) => {
             "remove the administrator"
         }
+        // A demoted supervisor's password link may leave through the team's mailbox.
+        Some(old) if old.role == UserRole::Supervisor && access(old) != access(new) => {
+            "remove the supervisor"
+        }
+        // The password would go on working, while `DisableAccount` rejects a bot.
+        Some(old) if !old.profile.bot && new.profile.bot => "make a bot of",
         Some(old) if queues_limit_reading && old.profile.queues != new.profile.queues => {
             "change the readable queues of"
         }
