@@ -20,8 +20,10 @@ impl DeskStore {
             return Ok(());
         }
 
+        // Two such calls may pass that check together, and SQLite's trigger would fail the second.
         let insert = sql!(
-            "INSERT INTO audit ({COLUMNS}) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
+            "INSERT INTO audit ({COLUMNS}) SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10
+            WHERE NOT EXISTS (SELECT 1 FROM audit WHERE id = $11)",
             entry.id,
             entry.site,
             entry.author.at,
@@ -32,8 +34,11 @@ impl DeskStore {
             as_name(&entry.action),
             entry.subject,
             entry.details,
+            entry.id,
         );
-        let Err(error) = self.execute(insert).await else { return Ok(()) };
+        let Err(error) = self.execute(insert.or_missing("free audit id")).await else {
+            return Ok(());
+        };
 
         // An earlier call may have stored the entry, or this one if its answer was lost.
         match self.find_audit_entry(entry.id).await? {
