@@ -91,7 +91,9 @@ async def expect_disconnects(url, tokens, action):
 
 @on_both_databases
 def test_deleted_site_leaves_nothing_and_spares_its_neighbour(cluster_folder, command):
-    grants = f'[{{site="{NAME}",domain="tea.example"}},{{site="{NAME}-2",domain="tea.example"}}]'
+    domains = [(NAME, "tea"), (f"{NAME}-2", "tea"), ("demo", "demo"), ("demo", "shop")]
+    tables = ",".join(f'{{site="{site}",domain="{domain}.example"}}' for site, domain in domains)
+    grants = f"[{tables}]"
     with (
         Frontdesk(
             cluster_folder, command, SESSIONS__SNAPSHOT_EVENTS="3", DESK__DOMAIN_GRANTS=grants

@@ -48,6 +48,8 @@ async fn backup_reaches_the_bucket_after_an_outage_and_is_restored() {
         .with_setting("backup.s3", &s3_setting)
         .with_setting("backup.keep", 1);
     store.kill_server();
+    // The erasure log is in that bucket too.
+    let options = options.expect_log_event("desk.removals_not_checked");
     let mut server = options.expect_log_event("backup.failed").start_server().await;
     assert!(server.wait_for_backup_verdict("FAIL").await.contains("backup.s3"));
     assert!(server.doctor_line("health").contains("New data has no backup"));
