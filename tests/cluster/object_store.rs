@@ -136,7 +136,8 @@ async fn only_file_requests_fail_without_object_store() {
     let visitor_id = conversation.visitor.expect("the conversation has no visitor").id;
     gateway.run_ctl(&["customer", "erase", &visitor_id]);
     let keys = Vec::from_iter(read_objects(&object_store).into_iter().map(|(key, _)| key));
-    assert!(matches!(&keys[..], [logged] if logged.contains("erasures/")), "{keys:?}");
+    // The log also has removals of access, such as the end of the command's own sign-in.
+    assert!(!keys.is_empty() && keys.iter().all(|key| key.contains("erasures/")), "{keys:?}");
     assert_eq!(agent_files.download_file(&file.id).await.status, 404);
     cluster.stop();
 }

@@ -145,7 +145,9 @@ async fn every_way_out_of_the_desk_is_audited_without_personal_data() {
         "visitor open_link",
     ];
     assert_eq!(actions, expected);
-    assert!(!format!("{entries:?}").contains("customer.test"));
+    let logged = format!("{entries:?}");
+    assert!(logged.contains("customer.test"), "the recipient's domain is kept");
+    assert!(!logged.contains("@customer.test") && !logged.contains("private"), "{logged}");
     assert!(
         entries.iter().all(|one| one.actor_role != "visitor" || one.network_address.is_empty())
     );

@@ -58,7 +58,12 @@ def create_agent(cluster):
 
 def find_log_lines(cluster, event):
     processes = json.loads((cluster.data / "processes.json").read_text())
-    return [line for process in processes for line in Path(process["log"]).read_text().splitlines() if event in line]
+    return [
+        line
+        for process in processes
+        for line in Path(process["log"]).read_text().splitlines()
+        if event in line
+    ]
 
 
 def test_broken_table(stage, cluster):
@@ -76,7 +81,10 @@ def test_broken_table(stage, cluster):
     words, series = prometheus.follow_runbook(alert)
     assert words.startswith("An SQL statement fails")
     assert "select_customers" in [labels["operation"] for labels in series]
-    assert any("customers" in line and "does not exist" in line for line in find_log_lines(cluster, "desk.statement_failed"))
+    assert any(
+        "customers" in line and "does not exist" in line
+        for line in find_log_lines(cluster, "desk.statement_failed")
+    )
     assert prometheus.list_paging_slos() == {"api"}
 
 
