@@ -3,7 +3,7 @@
 use std::io;
 use std::time::Duration;
 
-/// What one server process has used, or several together.
+/// The resources that one server process has used, or several together.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct ResourceUsage {
     /// CPU time since the processes started.

@@ -84,7 +84,7 @@ frontdesk_fakes::test_stored_samples!(logged_removals: LoggedRemovals);
 mod tests {
     use super::*;
 
-    /// What the log gets after each of these states of one fact.
+    /// Returns the entry that the log gets after each of these states of one fact.
     fn log_states(states: &[Option<u32>], are_restrictions: bool) -> Vec<Option<LoggedFact>> {
         let mut known = FactDigests::new();
         let compare = |state: &Option<u32>| {

@@ -1,4 +1,4 @@
-//! What a feature declares, so that the access which it has removed stays removed.
+//! A feature declares its kinds of access here, so that removed access stays removed.
 
 use super::facts::{AccessFacts, LoggedFacts};
 use crate::error::DeskError;

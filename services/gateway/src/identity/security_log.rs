@@ -17,7 +17,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-/// Of each kind of line.
+/// Each kind of log line has these limits to itself.
 const LINE_LIMITS: RecordLimits =
     RecordLimits { period: Duration::from_secs(600), of_source: 20, of_all: 300 };
 /// Much lower, because nobody can delete an entry of the audit log.

@@ -45,7 +45,7 @@ impl Principal {
 pub enum SystemRight {
     /// Finds an agent for the conversation, or lets one pick it.
     Routing,
-    /// Sends events on to a customer, a webhook or the colleague whom they name.
+    /// Sends events on to a customer, a webhook or the colleague named in them.
     Delivery,
     /// Finds out whether an earlier attempt has already created the conversation.
     Creation,

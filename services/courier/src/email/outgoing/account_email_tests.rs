@@ -1,4 +1,4 @@
-//! Tests which emails about accounts leave, and to whom.
+//! Tests which emails about accounts leave, and who receives them.
 
 use super::dev_mailbox::DevMailbox;
 use super::mailer::{EmailFailure, EmailTransport, Mailer};
