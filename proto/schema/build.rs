@@ -4,7 +4,7 @@
 use std::{env, error::Error, fs, path::PathBuf};
 
 use prost::Message as _;
-use protox::prost_reflect::DescriptorPool;
+use protox::prost_reflect::{DescriptorPool, DynamicMessage, Value};
 
 const SCHEMA_FOLDER: &str = "frontdesk/v1";
 /// Server and client find a method by its request, so only files and tests use tonic's generated
@@ -30,8 +30,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     compiler.include_source_info(true).include_imports(true).open_files(files)?;
     let mut descriptors = compiler.file_descriptor_set();
     let out = PathBuf::from(env::var("OUT_DIR")?);
-    // Unlike `descriptors`, this encoding keeps the options of the methods.
-    fs::write(out.join("frontdesk.bin"), compiler.encode_file_descriptor_set())?;
+    fs::write(out.join("frontdesk.bin"), encode_schema(&compiler)?)?;
     fs::write(out.join("requests.rs"), generate_request_traits(&compiler.descriptor_pool()))?;
 
     let mut messages = descriptors.file.iter().flat_map(|file| &file.message_type);
@@ -69,6 +68,34 @@ fn main() -> Result<(), Box<dyn Error>> {
         .type_attribute(".frontdesk.v1.ProblemCause", "#[derive(Eq)]")
         .compile_fds(descriptors)?;
     Ok(())
+}
+
+/// Encodes the schema without the source locations that have no comment. They are four fifths of
+/// all locations, nobody reads them, and each start of a gateway would decode them three times.
+///
+/// The message is dynamic, because prost's own type for it would drop the options of the methods.
+fn encode_schema(compiler: &protox::Compiler) -> Result<Vec<u8>, Box<dyn Error>> {
+    let pool = compiler.descriptor_pool();
+    let descriptor = pool.get_message_by_name("google.protobuf.FileDescriptorSet");
+    let descriptor = descriptor.ok_or("no message FileDescriptorSet")?;
+    let mut schema = DynamicMessage::decode(descriptor, &*compiler.encode_file_descriptor_set())?;
+
+    let files = schema.get_field_by_name_mut("file").and_then(Value::as_list_mut);
+    for file in files.ok_or("the schema has no files")? {
+        let locations = find_field(file, "source_code_info")
+            .and_then(|source| find_field(source, "location")?.as_list_mut());
+        locations.ok_or("a file has no locations")?.retain(has_comment);
+    }
+    Ok(schema.encode_to_vec())
+}
+
+fn find_field<'a>(message: &'a mut Value, name: &str) -> Option<&'a mut Value> {
+    message.as_message_mut()?.get_field_by_name_mut(name)
+}
+
+fn has_comment(location: &Value) -> bool {
+    let mut set_fields = location.as_message().into_iter().flat_map(DynamicMessage::fields);
+    set_fields.any(|(field, _)| field.name().ends_with("_comments"))
 }
 
 /// Generates the names of the event types, so that a new event needs no second list.
