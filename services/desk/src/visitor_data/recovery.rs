@@ -20,8 +20,8 @@ use std::time::Duration;
 
 /// Time between two searches for erasures that a failure or a crash has left unfinished.
 const RESUME_INTERVAL: Duration = Duration::from_secs(60);
-/// A start compares at once, and so does a gap in the change feed. This interval covers a failover
-/// that has left no such gap.
+/// A start compares at once, and so does a desk that notices a lost change. This interval covers a
+/// failover that it has not noticed.
 const COMPARISON_INTERVAL: Millis = Millis::from_mins(10);
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
