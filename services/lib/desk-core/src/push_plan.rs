@@ -93,7 +93,7 @@ impl PushPlanner<'_> {
             pushes.retain(|push| push.expires_at > self.now && !plan.pushes.contains(push));
             pushes.retain(|push| !self.was_sent(push, event.seq, event.at));
             let due_at = event.at + TIME_TO_REACT;
-            if due_at > self.now && pushes.iter().any(|push| self.may_settle_itself(push)) {
+            if due_at > self.now && pushes.iter().any(|push| self.may_settle_itself(push, event)) {
                 (plan.first_postponed, plan.plan_again_at) = (Some(event.seq), Some(due_at));
                 return plan;
             }
@@ -233,10 +233,13 @@ impl PushPlanner<'_> {
         self.summary.phase == ConversationPhase::Waiting && !self.summary.is_in_quick_replies()
     }
 
-    fn may_settle_itself(&self, push: &PlannedPush) -> bool {
+    fn may_settle_itself(&self, push: &PlannedPush, cause: &Event) -> bool {
         match push.recipients {
             PushRecipients::Agent(id) => {
-                push.occasion != PushOccasion::Mention && self.is_agent_connected(id)
+                // An agent may unlock the phone and accept before `agents` shows the connection.
+                let has_accepted = matches!(cause.body, EventBody::Assigned { .. });
+                push.occasion != PushOccasion::Mention
+                    && (has_accepted || self.is_agent_connected(id))
             }
             // A bot or another queue may take the conversation.
             PushRecipients::Queue(_) => true,

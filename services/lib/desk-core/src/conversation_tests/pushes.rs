@@ -47,6 +47,17 @@ fn offer_is_pushed_only_while_it_is_open() {
 }
 
 #[test]
+fn agent_who_accepts_has_time_to_read_although_the_list_misses_her_connection() {
+    let (mut chat, _) = new_conversation();
+    chat.run_command(&visitor_origin(), &send_command("question", "Hello?"), 100);
+    chat.run_command(&Origin::System, &offer_command(1, ANN, at_secs(130)), 100);
+    let events = chat.try_command(&Origin::System, &accept_command(1, ANN), 101).unwrap().events;
+
+    assert_eq!(occasions(&plan_at(101, &chat, &events, None)), []);
+    assert_eq!(occasions(&plan_at(106, &chat, &events, None)), [PushOccasion::Message]);
+}
+
+#[test]
 fn messages_cause_one_push_unless_the_agent_reacts_or_they_are_old() {
     let mut chat = conversation_with_ann();
     let online = Some(AgentStatus::Online);
