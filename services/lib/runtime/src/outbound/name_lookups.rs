@@ -4,6 +4,7 @@
 use futures::future::{BoxFuture, FutureExt as _, Shared};
 use parking_lot::Mutex;
 use std::collections::HashMap;
+use std::io;
 use std::net::{SocketAddr, ToSocketAddrs as _};
 use std::sync::Arc;
 
@@ -22,7 +23,7 @@ impl NameLookups {
             let task = tokio::task::spawn_blocking(move || {
                 let found = (name.as_str(), 0).to_socket_addrs();
                 running.lock().remove(&name);
-                found.map(Iterator::collect).map_err(|error| error.to_string())
+                found.map(Iterator::collect).map_err(describe_failed_lookup)
             });
             task.map(|ended| ended.unwrap_or_else(|error| Err(error.to_string()))).boxed().shared()
         };
@@ -30,9 +31,22 @@ impl NameLookups {
     }
 }
 
+/// The system's words, such as "Name or service not known", mean little to somebody who has mistyped
+/// a mail server. They still follow, because they tell an operator whether the DNS server is down.
+fn describe_failed_lookup(error: io::Error) -> String {
+    format!("its host name was not found, and may be misspelled ({error})")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn mistyped_name_gets_a_plain_error() {
+        // No DNS server is asked for a name with an empty label.
+        let error = NameLookups::default().look_up("imap..example").await.unwrap_err();
+        assert!(error.contains("may be misspelled"), "{error}");
+    }
 
     #[test]
     fn running_lookup_is_shared_and_a_finished_one_is_forgotten() {
