@@ -214,10 +214,11 @@ test("a sign-in during the chat shows the verified data apart, also after a relo
   await requestToken({ previousToken: token, identityToken: signJwt(secret, customer) });
   for (const isReloaded of [false, true]) {
     if (isReloaded) await agent.page.reload();
+    // The signed address leaves this section once the customer's record has it.
+    await agent.page.locator(".customer-address", { hasText: "ada@shop.example" }).waitFor();
     await verified.waitFor();
     const values = await verified.locator("dd").allTextContents();
     assert.deepEqual(values, ["Ada", "4711", "gold"]);
-    await agent.page.locator(".customer-address", { hasText: "ada@shop.example" }).waitFor();
     assert.match(await typed.textContent(), /3 books/);
     assert.doesNotMatch(await typed.textContent(), /platinum|Queen/);
   }

@@ -59,7 +59,10 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
   );
   const { customer, error, isMissing, reload } = useCustomer(id, told?.at, Boolean(told?.started));
   const known = [customer?.phone, ...(customer?.addresses ?? []).map(({ address }) => address)];
-  const isNew: IsNew = (value) => Boolean(value) && !known.includes(value?.toLowerCase());
+  // While the record loads, its address would show in a lower section and then jump up.
+  const isLoading = !customer && !error;
+  const isNew: IsNew = (value) =>
+    Boolean(value) && !isLoading && !known.includes(value?.toLowerCase());
   return (
     <>
       <a class="pane-header" href={routeHref(["customers", id])} data-tooltip={t("openPage")}>
@@ -69,7 +72,7 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
       </a>
       <div class="customer-record">
         {customer && <CustomerDetails id={id} customer={customer} conversationId={chat.id} />}
-        {!customer && !error && <Loading rows={3} />}
+        {isLoading && <Loading rows={3} />}
         {isMissing ? (
           <p class="muted">{t("missingHelp")}</p>
         ) : (
