@@ -73,7 +73,7 @@ test("an offer keeps ringing, and ends on all devices", async (t) => {
   await expectMoreTones(page, await countTones(page));
   await acceptOffer(fixture.agent, "Anybody there?");
   await offer.waitFor({ state: "detached" });
-  assert.equal(await page.getByRole("button", { name: "Missed chats" }).count(), 0);
+  assert.equal(await page.getByRole("button", { name: "Missed offers" }).count(), 0);
 });
 
 test("a browser that refuses `new Notification` notifies through a service worker", async (t) => {
@@ -127,7 +127,7 @@ test("times are right on a computer whose clock is 13 hours ahead", async (t) =>
 test("an offer that expires is listed as missed, also after a reload", async (t) => {
   const { page } = fixture.agent;
   await fixture.startChat(t, "Rosalind", "I am in a hurry", { queue: "hurried" });
-  const missed = page.getByRole("button", { name: "Missed chats" });
+  const missed = page.getByRole("button", { name: "Missed offers" });
   await missed.waitFor();
   await saveScreenshot(page, "workspace-missed");
   await page.reload();

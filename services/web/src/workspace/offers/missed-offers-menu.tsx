@@ -22,12 +22,12 @@ export function MissedOffersMenu() {
   return (
     <Menu
       class="rail-item icon-button"
-      label={t("missedChats")}
+      label={t("missedOffers")}
       Icon={MessageCircleOffIcon}
       placement="right-start"
       items={[...items, "separator", clear]}
     >
-      <span class="visually-hidden">{t("missedChats")}</span>
+      <span class="visually-hidden">{t("missedOffers")}</span>
       <span class="count" data-tone="bad">
         {items.length}
       </span>
