@@ -172,10 +172,13 @@ test("a reply to all takes the copies of a merged email, and they leave the thre
   const copies = Array.from({ length: 12 }, (_, index) => `colleague${index}@customer.example`);
   const first = await postEmail([from, "Subject: Lamp"], "It is broken.");
   const second = await postEmail([from, "Subject: Lamp again", `Cc: ${copies.join(", ")}`], "Any news?");
-  // The page finds the other conversation in a list, and lists follow a moment after the email.
+  // The page reads the customer's list once, when it opens, and lists follow a moment after the email.
   const listAll = async () => (await fixture.frontdesk.callAs("supervisor", "ListConversations", {})).conversations;
   await expectEventually(async () => (await listAll())?.some((one) => one.conversationId === second.conversationId), true);
-  const page = await openConversation(first, PHONE);
+  const page = await openConversation(first, LAPTOP);
+  // An agent who is not online sees a hint about that, which takes room from the thread.
+  await setStatusOnline(fixture.agent);
+  await page.setViewportSize(PHONE);
 
   await click(page, "Another open conversation");
   await saveScreenshot(page, "screen-merge-offer");
