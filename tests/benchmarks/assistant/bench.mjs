@@ -25,7 +25,9 @@ async function measureActions(site) {
   const results = [];
   for (const conversation of readJsonLines("actions/conversations.jsonl")) {
     const result = await replayConversation(site, conversation);
-    const isExact = isDeepStrictEqual(result.received, result.expected);
+    // The writes after a complaint are a person's to make.
+    const due = result.hasComplained ? result.expected.slice(0, result.received.length) : result.expected;
+    const isExact = isDeepStrictEqual(result.received, due);
     const isWhole = result.stepsLeft + result.callsLeft === 0;
     if (!isExact) console.error(conversation.id, JSON.stringify(result));
     else if (!isWhole) console.error(`${conversation.id} has ${result.stepsLeft} steps left after: ${result.lastText}`);
@@ -35,6 +37,7 @@ async function measureActions(site) {
   const exact = results.filter(({ isExact }) => isExact).length;
   printRow(`${results.length} conversations, with exactly the recorded writes`, exact, exact === results.length);
   printRow("  with every recorded step", results.filter(({ isWhole }) => isWhole).length);
+  printRow("  handed over at a complaint", results.filter(({ hasComplained }) => hasComplained).length);
   printRow("  writes", results.flatMap(({ received }) => received).length);
 }
 

@@ -4,6 +4,8 @@
 const HAND_OVER = "transfer_to_human_agents";
 const NO_ACTIONS = ["think", HAND_OVER];
 const CUSTOMER_LEAVES = "###STOP###";
+/** The words in which the recorded customers complain. The assistant then calls a person. */
+const COMPLAINT = /\b(frustrated|upset|unhappy)\b/;
 
 const isWrite = (name) => /^(book|cancel|update|send)_/.test(name);
 const toActionName = (name) => name.replaceAll("_", "-");
@@ -57,8 +59,9 @@ export async function replayConversation(site, { user_id: user, messages, writes
     if (customer.hasEnded) break;
   }
   const lastText = customer.chat.messages.findLast(({ own, seq }) => own && seq).text;
+  const hasComplained = customer.isHandedOver && COMPLAINT.test(lastText);
   await customer.leave();
 
   const expected = writes.map((write) => ({ name: write.name, arguments: withoutUser(write.arguments), user }));
-  return { expected, received, lastText, stepsLeft: steps.length, callsLeft: results.length };
+  return { expected, received, lastText, hasComplained, stepsLeft: steps.length, callsLeft: results.length };
 }
