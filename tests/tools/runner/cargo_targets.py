@@ -17,6 +17,12 @@ class Target:
     kind: str
     name: str
     root_file: str
+    is_default_member: bool
+
+    @property
+    def is_found_by_name(self):
+        """Without `--package`, Cargo searches only the default members, and `--lib` means all."""
+        return self.kind == "test" and self.is_default_member
 
     @property
     def folder(self):
@@ -43,15 +49,16 @@ class Target:
 @cache
 def list_targets():
     cargo = ["cargo", "metadata", "--no-deps", "--format-version", "1"]
-    packages = json.loads(subprocess.check_output(cargo, cwd=REPOSITORY))["packages"]
+    workspace = json.loads(subprocess.check_output(cargo, cwd=REPOSITORY))
     return [
         Target(
             package["name"],
             target["kind"][0],
             target["name"],
             str(Path(target["src_path"]).relative_to(REPOSITORY)),
+            package["id"] in workspace["workspace_default_members"],
         )
-        for package in packages
+        for package in workspace["packages"]
         for target in package["targets"]
         if target["test"]
     ]
@@ -83,7 +90,6 @@ def filter_for_paths(paths):
 def select_targets(targets):
     """The arguments that make Cargo build these targets."""
     flags = sorted({target.flags for target in targets})
-    # An integration test has a name of its own, but `--lib` alone would select every library.
-    is_named = all(target.kind == "test" for target in targets)
+    is_named = all(target.is_found_by_name for target in targets)
     packages = [] if is_named else sorted({("--package", target.package) for target in targets})
     return [word for words in packages + flags for word in words]

@@ -28,7 +28,7 @@ def choose_build_arguments(runs, is_partial):
     if not users:
         return None
     targets = [target for run in users for target in run.rust_targets]
-    flags = {target.flags for target in targets if target.kind == "test"}
+    flags = {target.flags for target in targets if target.is_found_by_name}
     return [word for words in sorted(flags.union(SERVER_PROGRAMS)) for word in words]
 
 

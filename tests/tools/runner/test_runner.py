@@ -7,7 +7,7 @@ from xml.etree import ElementTree
 
 import pytest
 import stages
-from cargo_targets import find_target_of
+from cargo_targets import find_target_of, select_targets
 from plan import plan_stages
 from readme import README, with_current_table
 from selection import find_tests, select_only, select_whole_suite
@@ -30,6 +30,15 @@ def make_stage(name, load=Load.WAITS, command="true", **fields):
 
 def plan_commands(runs, is_partial):
     return {stage.name: stage.command for stage in plan_stages(TABLE, runs, is_partial)}
+
+
+def test_cargo_is_told_the_package_of_a_test_outside_the_default_members():
+    relay = find_target_of("loadtest/rivals/tests/relay.rs")
+    assert select_targets([relay]) == ["--package", "frontdesk-rivals", "--test", "relay"]
+
+    [suite] = [suite for suite in TABLE.suites if suite.name == "slow/benchmarks"]
+    run = select_whole_suite(TABLE, suite)
+    assert "relay" not in plan_commands([run], is_partial=False)["build"]
 
 
 def test_every_test_file_is_run_by_one_suite():
