@@ -1,10 +1,13 @@
 //! Runs a server with all numeric settings at the lowest, and then at the highest value that the
 //! reference allows. A debug build panics on an overflow, and a panic in the log fails the test.
 
+use super::repeat_until_accepted;
 use frontdesk_client::Transport;
+use frontdesk_proto::v1::{ErrorCode, StartConversation};
 use frontdesk_tests::binary_paths::run_frontdesk;
 use frontdesk_tests::process::expect_success;
 use frontdesk_tests::server::ServerOptions;
+use frontdesk_tests::test_connection::{new_message, new_uuid};
 
 /// One machine rejects these settings, or has no list that would contain them.
 const UNUSED_ON_ONE_MACHINE: [&str; 5] =
@@ -58,8 +61,19 @@ fn with_number(options: ServerOptions, name: &str, value: &str) -> ServerOptions
 async fn chat_and_stop(options: ServerOptions) {
     let mut server = options.start_server().await;
 
-    let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "first").await;
-    visitor.send_message(&id, "second").await;
+    let token = server.request_visitor_token().await.token;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
+    let id = new_uuid();
+    let start = StartConversation {
+        conversation_id: id.clone(),
+        first_message: Some(new_message("", "first")),
+        ..StartConversation::default()
+    };
+
+    // The smallest mailbox holds one command. If another role's command is waiting in it, the
+    // server asks the visitor to try again, as it does under overload.
+    repeat_until_accepted(&mut visitor, start, ErrorCode::Unavailable).await;
+    repeat_until_accepted(&mut visitor, new_message(&id, "second"), ErrorCode::Unavailable).await;
     visitor.wait_for_message("second").await;
     drop(visitor);
 

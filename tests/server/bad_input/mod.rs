@@ -15,9 +15,10 @@ mod slow_clients;
 mod websocket_conformance;
 mod websocket_handshake;
 
+use frontdesk_client::TypedRequest;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{Error, ErrorCode, SendMessage};
+use frontdesk_proto::v1::{Error, ErrorCode};
 use frontdesk_tests::deadline::with_step_timeout;
 use frontdesk_tests::rejection::expect_rejection;
 use frontdesk_tests::test_connection::TestConnection;
@@ -33,14 +34,15 @@ pub(crate) fn assert_retryable(error: &Error, code: ErrorCode) {
     assert!(error.code() == code && error.retryable && error.retry_after.is_some(), "{error:?}");
 }
 
-/// Repeats a message for as long as the server asks for it with this code.
+/// Repeats a request for as long as the server asks for it with this code.
 pub(crate) async fn repeat_until_accepted(
     sender: &mut TestConnection,
-    message: SendMessage,
+    request: impl TypedRequest,
     code: ErrorCode,
 ) {
-    with_step_timeout("the server accepts the message", async {
-        while let Err(error) = sender.request_reply(Request::Send(message.clone())).await {
+    let request = request.into_request();
+    with_step_timeout("the server accepts the request", async {
+        while let Err(error) = sender.request_reply(request.clone()).await {
             assert_retryable(&error, code);
             let delay = error.retry_after.as_ref().expect("the retryable error has no delay");
             tokio::time::sleep(Duration::new(delay.seconds as u64, delay.nanos as u32)).await;
