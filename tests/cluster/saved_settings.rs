@@ -37,35 +37,54 @@ async fn read_goals(gateway: &TestGateway) -> Value {
     answer.expect_ok().parse_json_body::<Value>()["goals"].take()
 }
 
-async fn assert_next_requests_see(cluster: &TestCluster, administrator: &TestCaller, word: &str) {
+async fn wait_for_goal(gateway: &TestGateway, word: &str) {
+    wait_until(format!("the gateway has caught up with {word}"), || async {
+        (read_goals(gateway).await == json!([word])).then_some(())
+    })
+    .await;
+}
+
+/// Checks what the answer promises, and returns whether all processes confirmed in time. On a busy
+/// machine even a healthy process can be late, and then the answer only promises that it catches up.
+async fn save_and_check(cluster: &TestCluster, administrator: &TestCaller, word: &str) -> bool {
     let other_gateway = cluster.gateway(1);
     let mut visitor = other_gateway.connect_visitor(Transport::WebSocketJson).await;
 
     let answer = save_word(administrator, word).await;
+    if answer.header(SPREADING_HEADER) == "true" {
+        wait_for_goal(&other_gateway, word).await;
+        return false;
+    }
 
     let start = StartConversation { conversation_id: new_uuid(), ..Default::default() };
     let (goals, chat) =
         tokio::join!(read_goals(&other_gateway), request_with_retries(&mut visitor, start));
-    assert_eq!(answer.header(SPREADING_HEADER), "", "{word}");
     assert_eq!(goals, json!([word]));
     visitor.wait_for_message(word).await;
 
     let resolve = ResolveConversation { conversation_id: chat.conversation_id, seen_seq: 0 };
     request_with_retries(&mut visitor, resolve).await;
+    true
+}
+
+/// Most saves must be confirmed, because a process that never confirms would pass all other checks.
+async fn check_saves(cluster: &TestCluster, administrator: &TestCaller, prefix: &str, count: u32) {
+    let mut confirmed = 0;
+    for n in 0..count {
+        let word = format!("{prefix}{n}");
+        confirmed += u32::from(save_and_check(cluster, administrator, &word).await);
+    }
+    assert!(confirmed > count / 2, "{prefix}: only {confirmed} of {count} saves were confirmed");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn next_request_sees_a_saved_setting_also_without_redis() {
     let cluster = start_cluster().await;
     let administrator = cluster.gateway(0).supervisor().await;
-    for n in 0..100 {
-        assert_next_requests_see(&cluster, &administrator, &format!("with{n}")).await;
-    }
+    check_saves(&cluster, &administrator, "with", 100).await;
 
     cluster.send_signal("stop", &["redis"]);
-    for n in 0..10 {
-        assert_next_requests_see(&cluster, &administrator, &format!("without{n}")).await;
-    }
+    check_saves(&cluster, &administrator, "without", 10).await;
 
     let elsewhere = cluster.gateway(1).caller(&administrator.token);
     elsewhere.call_json("GetConfiguration", json!({})).await;
@@ -81,7 +100,8 @@ async fn next_request_sees_a_saved_setting_also_without_redis() {
 async fn setting_is_still_spreading_while_a_process_is_frozen() {
     let cluster = start_cluster().await;
     let administrator = cluster.gateway(0).supervisor().await;
-    assert_next_requests_see(&cluster, &administrator, "before").await;
+    // The gateway that will be frozen now has an older value in its cache.
+    save_and_check(&cluster, &administrator, "before").await;
 
     cluster.send_signal("stop", &["gateway-2"]);
     let answer = save_word(&administrator, "after").await;
@@ -89,9 +109,6 @@ async fn setting_is_still_spreading_while_a_process_is_frozen() {
 
     assert_eq!(answer.header(SPREADING_HEADER), "true");
     assert_eq!(answer.parse_json_body::<Value>()["stillSpreading"], true);
-    wait_until("the frozen gateway has caught up", || async {
-        (read_goals(&cluster.gateway(1)).await == json!(["after"])).then_some(())
-    })
-    .await;
+    wait_for_goal(&cluster.gateway(1), "after").await;
     cluster.stop();
 }

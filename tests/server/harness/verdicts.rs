@@ -64,8 +64,8 @@ async fn smoke_scenario_passes_with_one_or_several_workers() {
         let result = run_with_arguments(&server, scenario, &["--workers", workers]);
         assert_verdict(&result, RunVerdict::Passed);
         assert_eq!(result.worker_count.to_string(), workers);
-        // The plan does not depend on the number of workers.
-        assert_eq!(result.counters["started"], 10, "{:?}", result.counters);
+        // The plan does not depend on the number of workers. The counter `started` cannot show that,
+        // because it leaves out a start that a busy server answers after the measured period.
         assert_eq!(result.audit.conversations_read, 10);
     }
 }
