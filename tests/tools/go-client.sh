@@ -2,6 +2,7 @@
 # Generates the Go client's package `frontdeskv1` from the schema, unless it is current. Then:
 #
 #   --check [OPTION…]   runs gofmt, vet and the tests; the options go to `go test`
+#   --quick-check       runs gofmt and the tests, and needs half the time without Go's cache
 #   --fix               formats the code
 #   --driver            builds the driver of the conformance suite as target/go/driver
 #   --pack FOLDER       packs the module for a release
@@ -33,8 +34,12 @@ generate() (
   echo "$inputs" >target/go/inputs
 )
 
-check() {
+check_format() {
   [ -z "$(gofmt -l "${sources[@]}")" ] || { gofmt -d "${sources[@]}"; exit 1; }
+}
+
+check() {
+  check_format
   go vet .
   go vet "$driver"
   go vet "$benchmark"
@@ -48,10 +53,15 @@ pack() { # folder
     --transform "s,^go,frontdesk-go-$version," -C proto/clients go
 }
 
+# Nearly all the time goes into compiling gRPC, so it is not optimised. The generators get the same
+# flags, because they share packages with it.
+[ "${1:-}" != --quick-check ] || export GOGC=400 GOFLAGS="${GOFLAGS:-} '-gcflags=all=-N -l -dwarf=false'"
+
 generate
 case ${1:-} in
   "") ;;
   --check) cd $module; check "${@:2}" ;;
+  --quick-check) cd $module; check_format; go test -count=1 -vet=off . ;;
   --fix) gofmt -w "${sources[@]}" ;;
   --driver) go build -C $module -o "$repository/target/go/driver" "$driver" ;;
   --pack) pack "$2" ;;

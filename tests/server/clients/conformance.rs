@@ -1,5 +1,6 @@
 //! Runs the conformance command as a developer would, with our packages and with a faulty client.
-//! The suite `slow/conformance` adds the packages for Go and Kotlin.
+//! The packages get only the quick cases here, because `slow/conformance` runs all cases, also
+//! with the packages for Go and Kotlin.
 
 use frontdesk_loadtest::conformance::ClientRule;
 use frontdesk_tests::binary_paths::{
@@ -23,7 +24,7 @@ fn run_conformance<'a>(arguments: impl IntoIterator<Item = &'a str>) -> (Option<
 }
 
 fn assert_passes<'a>(arguments: impl IntoIterator<Item = &'a str>) {
-    let (status, report) = run_conformance(arguments);
+    let (status, report) = run_conformance(["--quick"].into_iter().chain(arguments));
     assert_eq!(status, Some(0), "{report}");
 }
 
@@ -42,10 +43,9 @@ fn typescript_package_passes() {
     assert_passes(format!("-- {NODE} typescript.mjs websocket").split(' '));
 }
 
-/// Both transports share the code that chooses the random delay.
 #[test]
 fn typescript_package_passes_over_plain_http() {
-    assert_passes(format!("--skip crowd -- {NODE} typescript.mjs http").split(' '));
+    assert_passes(format!("-- {NODE} typescript.mjs http").split(' '));
 }
 
 /// Each line of `bugs.json` names a bug of `faulty.mjs`, the case that shows it, and its rule. One

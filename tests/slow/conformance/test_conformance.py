@@ -37,6 +37,13 @@ def test_client_passes(client):
     assert status == 0, report
 
 
+def test_typescript_passes_over_plain_http():
+    """It skips the crowd, because both transports share the code that chooses the random delay."""
+    status, report = run_conformance("--skip=crowd", "--", *NODE, "typescript.mjs", "http")
+
+    assert status == 0, report
+
+
 @pytest.mark.parametrize(("bug", "case", "rule"), json.loads((DRIVERS / "bugs.json").read_text()))
 def test_bug_fails_with_its_rule(bug, case, rule):
     status, report = run_conformance("--timeout=15", "--case", case, "--", *NODE, "faulty.mjs", bug)

@@ -3,11 +3,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { expectEventually, expectGoodPage } from "../support/browser.mjs";
-import { expectEnd, expectPicture, openCallPage } from "../support/calls.mjs";
-import { startScriptedModel } from "../support/scripted-model.mjs";
-import { chooseAction, click, setStatusOnline, startAcceptedChat } from "../support/user-actions.mjs";
-import { expectAccessibleAtAllSizes, setUpWorkspaceFixture } from "../support/workspace-fixture.mjs";
+import { expectEventually, expectGoodPage } from "../../browser/support/browser.mjs";
+import { expectEnd, expectPicture, openCallPage } from "../../browser/support/calls.mjs";
+import { startScriptedModel } from "../../browser/support/scripted-model.mjs";
+import { chooseAction, click, setStatusOnline, startAcceptedChat } from "../../browser/support/user-actions.mjs";
+import { expectAccessibleAtAllSizes, setUpWorkspaceFixture } from "../../browser/support/workspace-fixture.mjs";
 
 const WORDS = "My teapot arrived broken.";
 const fixture = setUpWorkspaceFixture("queues: [{ name: general, offer_timeout: 5m }]");

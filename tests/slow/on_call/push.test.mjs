@@ -1,15 +1,15 @@
 // An agent's telephone is a real Firefox that gets pushes. The tests build on each other. The suite
-// `slow/on_call` sets LOCKED_SECONDS, so that the telephone stays locked for five real minutes.
+// sets LOCKED_SECONDS, so that the telephone stays locked for five real minutes.
 
 import assert from "node:assert/strict";
 import { createECDH } from "node:crypto";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Frontdesk } from "@frontdesk/client";
-import { expectEventually } from "../support/browser.mjs";
-import { startFrontdesk } from "../support/frontdesk.mjs";
-import { launchFirefox, startPushService } from "../support/push-service.mjs";
-import { PHONE } from "../support/workspace-fixture.mjs";
+import { expectEventually } from "../../browser/support/browser.mjs";
+import { startFrontdesk } from "../../browser/support/frontdesk.mjs";
+import { launchFirefox, startPushService } from "../../browser/support/push-service.mjs";
+import { PHONE } from "../../browser/support/workspace-fixture.mjs";
 
 let frontdesk, service, firefox, phone, visitor, chat;
 
