@@ -82,8 +82,7 @@ pub fn error_to_client_grpc_status(error: &ApiError) -> Status {
 pub fn grpc_status_with_body(error: &ApiError, body: v1::Error) -> Status {
     let mut status = status_with_error(client_status_codes(error).1, body);
     if let Some(wait) = error.retry_after() {
-        // Rounded up, because an earlier retry would be rejected again.
-        let millis = u64::try_from(wait.as_micros().div_ceil(1_000)).unwrap_or(u64::MAX);
+        let millis = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
         status.metadata_mut().insert(RETRY_DELAY_METADATA, millis.into());
     }
     status

@@ -110,16 +110,25 @@ impl ApiError {
         self.retry_after().is_some()
     }
 
-    /// How long to wait before the retry.
+    /// How long to wait before the retry, in whole milliseconds and never zero.
+    ///
+    /// A budget knows its wait to the nanosecond, but headers and calls between roles carry
+    /// coarser units. The wait is rounded up here, because an earlier retry would be rejected again.
     pub fn retry_after(&self) -> Option<Duration> {
         match self {
             Self::RateLimited { retry_after } | Self::Unavailable { retry_after, .. } => {
-                Some(*retry_after)
+                let millis = retry_after.as_nanos().div_ceil(1_000_000).max(1);
+                Some(Duration::from_millis(u64::try_from(millis).unwrap_or(u64::MAX)))
             }
             Self::OwnedByOtherNode => Some(Duration::from_millis(200)),
             Self::Internal(_) => Some(Duration::from_secs(1)),
             _ => None,
         }
+    }
+
+    /// The same wait in whole seconds, rounded up, as in the header `Retry-After`.
+    pub fn retry_after_seconds(&self) -> Option<u64> {
+        self.retry_after().map(|wait| wait.as_secs() + u64::from(wait.subsec_nanos() > 0))
     }
 }
 

@@ -144,6 +144,12 @@ mod tests {
     }
 
     #[test]
+    fn wait_does_not_get_shorter_between_processes() {
+        let wait_of = |micros| ApiError::RateLimited { retry_after: Duration::from_micros(micros) };
+        assert_eq!(error_from_rpc_status(&error_to_rpc_status(&wait_of(1_001))), wait_of(2_000));
+    }
+
+    #[test]
     fn connection_errors_are_retryable() {
         let error = error_from_rpc_status(&Status::cancelled("gone"));
         assert!(error.is_retryable(), "{error}");

@@ -40,9 +40,7 @@ impl IntoResponse for HttpError {
     fn into_response(self) -> Response {
         let Self { status, rejection } = self;
         let mut response = json_response(status, &rejection.to_client_error());
-        if let Some(wait) = rejection.error.retry_after() {
-            // Whole seconds, rounded up. An earlier retry would be rejected again.
-            let seconds = wait.as_millis().div_ceil(1_000) as u64;
+        if let Some(seconds) = rejection.error.retry_after_seconds() {
             response.headers_mut().insert(header::RETRY_AFTER, seconds.into());
         }
         if status == StatusCode::UNAUTHORIZED {
@@ -74,6 +72,21 @@ pub(crate) fn json_response(status: StatusCode, body: &impl Serialize) -> Respon
                 "failed to encode response as JSON, answering with status 500"
             );
             StatusCode::INTERNAL_SERVER_ERROR.into_response()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::time::Duration;
+
+    #[test]
+    fn retry_after_is_rounded_up_and_never_zero() {
+        for (nanos, seconds) in [(0, "1"), (1, "1"), (1_000_000_000, "1"), (1_000_000_001, "2")] {
+            let error = ApiError::RateLimited { retry_after: Duration::from_nanos(nanos) };
+            let response = HttpError::from(error).into_response();
+            assert_eq!(response.headers()[header::RETRY_AFTER], seconds, "{nanos} ns");
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use frontdesk_core::limits::{Counting, LimitExceeded};
 use frontdesk_proto::client_errors::CloseCode;
+use frontdesk_rpc::ApiError;
 
 #[derive(Debug)]
 pub(super) enum ConnectionEnd {
@@ -16,7 +17,7 @@ pub(super) enum ConnectionEnd {
 }
 
 /// The protocol tells clients to wait at least this long after the close codes 4100 and 4101.
-const MIN_RECONNECT_SECONDS: u128 = 5;
+const MIN_RECONNECT_SECONDS: u64 = 5;
 
 impl From<LimitExceeded> for ConnectionEnd {
     fn from(rejection: LimitExceeded) -> Self {
@@ -32,6 +33,7 @@ pub(super) fn rejection_close_code(rejection: &LimitExceeded) -> CloseCode {
 }
 
 pub(super) fn rejection_close_reason(rejection: &LimitExceeded) -> String {
-    let seconds = rejection.retry_after.as_millis().div_ceil(1_000).max(MIN_RECONNECT_SECONDS);
+    let seconds = ApiError::from(*rejection).retry_after_seconds().unwrap_or_default();
+    let seconds = seconds.max(MIN_RECONNECT_SECONDS);
     format!("{rejection}, try again in {seconds} s")
 }
