@@ -142,6 +142,7 @@ test("an administrator limits agents to their queues, and a key to 30 days", asy
   await openAdminPage(supervisor, "API keys");
   await click(supervisor, "Create a key");
   await supervisor.page.getByLabel("Name of the integration").fill("Importer");
+  await supervisor.page.getByLabel("Import history (import)").check();
   await supervisor.page.getByLabel("Expires").selectOption("In 30 days");
   await expectGoodPage(supervisor, "access-new-key");
   await click(supervisor, "Create");

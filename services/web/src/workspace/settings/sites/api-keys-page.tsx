@@ -118,6 +118,12 @@ function describeUseAndExpiry({ lastUsedAt, expiresAt }: ApiKey): string {
   return `${use} · ${t(state, { time: describeTime(expiresAt) })}`;
 }
 
+/** The handbook and `frontdesk ctl` call a scope by its short name, so the dialog shows that too. */
+function describeScope(scope: (typeof SCOPES)[number]): string {
+  const name = scope.replace("API_KEY_SCOPE_", "").toLowerCase();
+  return `${t(`scope.${scope}`)} (${name})`;
+}
+
 interface NewKeyDialogProps {
   create(request: CreateApiKeyRequest): Promise<boolean>;
   close(): void;
@@ -149,7 +155,7 @@ function NewKeyDialog({ create, close }: NewKeyDialogProps) {
       <CheckboxGroup
         label={t("scopes")}
         help={t("scopesHelp")}
-        options={SCOPES.map((value) => ({ value, label: t(`scope.${value}`) }))}
+        options={SCOPES.map((value) => ({ value, label: describeScope(value) }))}
         value={scopes}
         onChange={setScopes}
       />
