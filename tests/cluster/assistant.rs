@@ -21,7 +21,7 @@ async fn assistant_answers_and_a_person_is_called_without_a_courier() {
     let article = json!({ "texts": [{ "language": "en", "title": "Refunds", "body": "Soon." }] });
     let staff = gateway.supervisor().await;
     let article = staff.call_json("CreateArticle", json!({ "article": article })).await;
-    gateway.apply_document("assistant: { enabled: true }");
+    cluster.apply_document_everywhere("assistant: { enabled: true }");
     let mut visitor = gateway.connect_visitor(Transport::Grpc).await;
     let chat = visitor.start_conversation("Refunds?").await;
     assert!(chat.with_assistant);

@@ -14,7 +14,7 @@ async fn five_reviews_give_their_mean_and_stay_private() {
     let cluster = TestCluster::start(&["--couriers", "1", "--extra-agents", "1"]).await;
     let cluster = cluster.allow_fault_warnings().expect_log_event("desk.file_sweep_failed");
     let site = cluster.gateway(0);
-    site.apply_document(DOCUMENT);
+    cluster.apply_document_everywhere(DOCUMENT);
     let lead = site.supervisor().await;
     let mut ids = Vec::new();
     for n in 0..6 {

@@ -38,7 +38,7 @@ async fn applied_rules_reach_the_owners() {
     // A busy machine makes calls between roles time out, which this test is not about.
     let cluster = TestCluster::start(&[]).await.allow_fault_warnings();
     let cluster = cluster.expect_log_event("desk.file_sweep_failed");
-    cluster.gateway(0).apply_document(RULES);
+    cluster.apply_document_everywhere(RULES);
     let mut visitor = cluster.gateway(1).connect_visitor(Transport::WebSocketJson).await;
     let start = StartConversation { conversation_id: new_uuid(), ..Default::default() };
     let state = request_with_retries(&mut visitor, start).await;

@@ -3,6 +3,7 @@
 use crate::cluster::rules::request_with_retries;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{ResolveConversation, StartConversation};
+use frontdesk_runtime::changes::MAX_SPREAD_WAIT;
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
@@ -11,6 +12,7 @@ use frontdesk_tests::http_client::TestHttpResponse;
 use frontdesk_tests::test_connection::new_uuid;
 use http::StatusCode;
 use serde_json::{Value, json};
+use std::time::Instant;
 
 const SPREADING_HEADER: &str = "frontdesk-still-spreading";
 
@@ -77,6 +79,26 @@ async fn check_saves(cluster: &TestCluster, administrator: &TestCaller, prefix: 
     assert!(confirmed > count / 2, "{prefix}: only {confirmed} of {count} saves were confirmed");
 }
 
+/// A sign-out does not say whether it is still spreading, but it can only be if it has waited in vain.
+async fn sign_out_and_check(cluster: &TestCluster, administrator: &TestCaller) {
+    let elsewhere = cluster.gateway(1).caller(&administrator.token);
+    elsewhere.call_json("GetConfiguration", json!({})).await;
+    let is_rejected = async || {
+        let answer = elsewhere.call_over_http("GetConfiguration", json!({})).await;
+        answer.status == StatusCode::UNAUTHORIZED
+    };
+
+    let started_at = Instant::now();
+    administrator.call_json("EndOwnSignIn", json!({ "signInId": "current" })).await;
+
+    if started_at.elapsed() < MAX_SPREAD_WAIT {
+        assert!(is_rejected().await, "the other gateway accepts the token");
+    } else {
+        wait_until("the other gateway catches up", || async { is_rejected().await.then_some(()) })
+            .await;
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn next_request_sees_a_saved_setting_also_without_redis() {
     let cluster = start_cluster().await;
@@ -86,11 +108,7 @@ async fn next_request_sees_a_saved_setting_also_without_redis() {
     cluster.send_signal("stop", &["redis"]);
     check_saves(&cluster, &administrator, "without", 10).await;
 
-    let elsewhere = cluster.gateway(1).caller(&administrator.token);
-    elsewhere.call_json("GetConfiguration", json!({})).await;
-    administrator.call_json("EndOwnSignIn", json!({ "signInId": "current" })).await;
-    let after_sign_out = elsewhere.call_over_http("GetConfiguration", json!({})).await;
-    assert_eq!(after_sign_out.status, StatusCode::UNAUTHORIZED);
+    sign_out_and_check(&cluster, &administrator).await;
 
     cluster.send_signal("cont", &["redis"]);
     cluster.stop();

@@ -152,6 +152,23 @@ impl TestCluster {
         TestGateway { url: gateways[n].clone(), site, site_key, accounts: agents }
     }
 
+    /// Applies a configuration document, and returns when all processes use it.
+    ///
+    /// On a busy machine a process may confirm too late, and then nothing tells when it has caught
+    /// up. Each version includes the earlier ones, so the confirmation of a later one is as good.
+    #[track_caller]
+    pub fn apply_document_everywhere(&self, document: &str) {
+        let later_versions = (0..10).map(|n| format!("widget: {{ goals: [version{n}] }}"));
+        let mut documents = [document.to_owned()].into_iter().chain(later_versions);
+        let is_confirmed = documents.any(|document| {
+            !self
+                .gateway(0)
+                .run_ctl_with_document(&["apply"], &document)
+                .contains("still spreading")
+        });
+        assert!(is_confirmed, "a process never confirms a saved document");
+    }
+
     pub fn data_folder(&self) -> &Path {
         self.folder.path()
     }

@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 use std::future::Future;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 use tokio::time::{Instant, sleep, timeout};
 
 /// Time limit for one step of a test. It is long because a debug build shares two cores with other
@@ -44,5 +44,15 @@ where
             "timed out after {STEP_TIMEOUT:?}; expected: {description}"
         );
         sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Waits for the next hour or day of UTC if the current one ends within `needed`. Reports count by
+/// these periods, so a test that straddles two of them would find only a part of its figures.
+pub async fn avoid_end_of_period(period: Duration, needed: Duration) {
+    let now = UNIX_EPOCH.elapsed().expect("the clock is before 1970");
+    let left = Duration::from_secs(period.as_secs() - now.as_secs() % period.as_secs());
+    if left <= needed {
+        sleep(left).await;
     }
 }

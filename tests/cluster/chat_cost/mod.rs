@@ -96,7 +96,7 @@ impl QuietDesk {
         let article =
             json!({ "texts": [{ "language": "en", "title": "Refunds", "body": "Soon." }] });
         gateway.supervisor().await.call_json("CreateArticle", json!({ "article": article })).await;
-        gateway.apply_document("assistant: { enabled: true }");
+        cluster.apply_document_everywhere("assistant: { enabled: true }");
 
         let mut agent = gateway.connect_online_agent(Transport::Grpc, 0).await;
         let query = ListConversationsRequest { assignee: "me".into(), ..Default::default() };

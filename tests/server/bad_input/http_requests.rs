@@ -141,9 +141,13 @@ async fn sign_in_hides_accounts_and_limits_guesses() {
         "the answers must not reveal whether an account exists"
     );
 
+    // The first delays are so short that an attempt after a rejected one may be checked again.
     let mut last_answer = wrong_password;
     for _ in 0..10 {
         last_answer = attempt_sign_in(known_email.clone()).await;
+        if last_answer.status != 401 {
+            break;
+        }
     }
     assert_eq!(last_answer.status, 429);
     assert!(last_answer.header("retry-after").parse::<u32>().is_ok_and(|s| s >= 1));

@@ -34,16 +34,13 @@ async fn connection_without_hello_is_closed() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn half_open_connection_is_closed() {
-    let server = ServerOptions::default()
-        .with_setting("gateway.ping_interval_seconds", 1)
-        .start_server()
-        .await;
+    // With a shorter interval, a pause of a busy machine would make the idle visitor look silent.
+    let options = ServerOptions::default().with_setting("gateway.ping_interval_seconds", 5);
+    let server = options.start_server().await;
     let token = server.request_visitor_token().await.token;
-    let unresponsive_client = RawWebSocket::connect_and_send_hello(&server, &token).await;
-    // The server's pings arrive, but no answer comes back.
-    assert_eq!(unresponsive_client.wait_for_close_code().await, Some(NO_PONG_CLOSE_CODE));
 
-    // A client that answers pings stays connected, even if it sends nothing else.
+    // A client that answers pings stays connected, even if it sends nothing else. The second
+    // client gets the pings too, but does not answer them.
     let mut idle_visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let unresponsive_client = RawWebSocket::connect_and_send_hello(&server, &token).await;
     assert_eq!(

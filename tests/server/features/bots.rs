@@ -182,7 +182,7 @@ async fn key_shows_its_last_use_and_expires_with_its_tokens_and_connections() {
     let admin = server.supervisor().await;
     let past = json!({ "bot": "Helper", "expiresAt": "2020-01-01T00:00:00Z" });
     assert_eq!(admin.call_over_http("CreateApiKey", past).await.status, 400);
-    let key = server.run_ctl(&["bots", "create", "Helper", "--expires-in", "5s"]);
+    let key = server.run_ctl(&["bots", "create", "Helper", "--expires-in", "15s"]);
     let list_keys = || admin.call_json("ListApiKeys", json!({}));
     assert!(list_keys().await["keys"][0]["lastUsedAt"].is_null());
     let (mut bot, token) = connect_bot(&server, key.trim()).await;

@@ -6,9 +6,12 @@ use frontdesk_desk_store::s3::test_server::TestS3Server;
 use frontdesk_desk_store::sqlite::backup::BackupTarget;
 use frontdesk_proto::v1::GetHealthRequest;
 use frontdesk_tests::binary_paths::frontdesk_command;
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::process::expect_success;
 use frontdesk_tests::server::ServerOptions;
 use std::fs;
+
+const LAST_BACKUP_METRIC: &str = "frontdesk_backup_last_success_timestamp_seconds";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn schedule_survives_restart_and_removes_only_its_own_old_backups() {
@@ -30,8 +33,12 @@ async fn schedule_survives_restart_and_removes_only_its_own_old_backups() {
     let status = server.supervisor().await.call(GetHealthRequest {}).await.entries.remove(0);
     assert_eq!([status.kind, status.state], ["backup", "working"]);
     assert!(status.last_success_at.is_some());
-    let metrics = server.operator_http_client().get("/metrics").await.body_text();
-    assert!(metrics.contains("frontdesk_backup_overdue 0"));
+    wait_until("the metrics show the backup from before the restart", || async {
+        let metrics = server.operator_http_client().get("/metrics").await.body_text();
+        let time = metrics.lines().find_map(|line| line.strip_prefix(LAST_BACKUP_METRIC))?;
+        (time.trim() != "0" && metrics.contains("frontdesk_backup_overdue 0")).then_some(())
+    })
+    .await;
     server.terminate();
     assert!(server.doctor_line("server").starts_with("FAIL"));
     assert_eq!(server.doctor_line("backup"), line);

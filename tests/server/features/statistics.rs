@@ -4,10 +4,11 @@ use frontdesk_client::Transport;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{RateConversation, ResolveConversation};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
-use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::deadline::{avoid_end_of_period, wait_until};
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 use serde_json::json;
+use std::time::Duration;
 
 /// Waits until the courier has counted a rating.
 pub(crate) async fn wait_for_rated_report(server: &TestServer, by: &str) -> serde_json::Value {
@@ -43,6 +44,7 @@ async fn serve_one_of_two_visitors(
 #[tokio::test(flavor = "multi_thread")]
 async fn statistics_count_conversations_and_work() {
     let server = TestServer::start().await;
+    avoid_end_of_period(Duration::from_hours(1), Duration::from_secs(30)).await;
     let (mut visitor, mut agent, id) = serve_one_of_two_visitors(&server).await;
     agent.send_message(&id, "How can I help?").await;
     visitor.send_message(&id, "I have it already").await;

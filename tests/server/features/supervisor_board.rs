@@ -3,15 +3,21 @@
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{AgentStatus, BoardPush, BoardQueue, WatchBoard};
-use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::deadline::{avoid_end_of_period, wait_until};
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 use serde_json::json;
 use std::cell::Cell;
 use std::time::Duration;
 
-/// The day's statistics are calculated every 15 s. The rest is tolerance.
-const STATISTICS_TIMEOUT: Duration = Duration::from_secs(60);
+/// The day's statistics are calculated every 15 s, or up to 60 s after a slow calculation. The rest
+/// is tolerance.
+const STATISTICS_TIMEOUT: Duration = Duration::from_secs(90);
+
+/// The board counts only the current day.
+async fn avoid_midnight() {
+    avoid_end_of_period(Duration::from_hours(24), Duration::from_mins(2)).await;
+}
 
 async fn wait_for_board(
     connection: &mut TestConnection,
@@ -34,6 +40,7 @@ fn count_waiting(board: &BoardPush) -> u32 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn board_shows_queues_and_agents() {
+    avoid_midnight().await;
     let server = TestServer::start().await;
     let mut supervisor = server.connect_supervisor(Transport::WebSocketJson).await;
     supervisor.request_or_panic(WatchBoard { enabled: true, ..Default::default() }).await;
@@ -77,6 +84,7 @@ async fn board_shows_queues_and_agents() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn chat_accepted_at_once_but_answered_late_is_not_in_time() {
+    avoid_midnight().await;
     let document = "queues: [{ name: general, answer_within: 3s }]";
     let server = crate::server::features::tickets::start_server_with(document).await;
     let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
