@@ -40,7 +40,9 @@ fn start_relay() -> String {
 async fn correct_relay_has_no_delivery_errors() {
     let url = start_relay();
     let new_client = async |client| Ok((url.clone(), RelayClient(client)));
-    let result = load_driver::drive_load(&TEST_LOAD, &[std::process::id()], new_client)
+    // A pause of a busy machine must not cover the whole measured time.
+    let load = ComparisonLoad { measured_time: Duration::from_secs(2), ..TEST_LOAD };
+    let result = load_driver::drive_load(&load, &[std::process::id()], new_client)
         .await
         .expect("the load can be driven");
     assert!(result.delivered_messages > 0, "{result:?}");

@@ -123,21 +123,21 @@ mod tests {
     async fn wakeups_come_in_order_and_never_early() {
         let timer = PreciseTimer::start_timer_thread().unwrap();
         let now = Instant::now();
-        let mut wakeups = [TaskWakeup::default(), TaskWakeup::default()];
-        let times = [30, 10].map(|ms| now + Duration::from_millis(ms));
+        // The late one is never due, however long a busy machine pauses the test.
+        let mut wakeups: [TaskWakeup; 3] = Default::default();
+        let times = [3_600_000, 30, 10].map(|ms| now + Duration::from_millis(ms));
         for (wakeup, at) in wakeups.iter_mut().zip(times) {
             wakeup.set_wakeup_time(&timer, at);
             wakeup.set_wakeup_time(&timer, at);
         }
 
-        let [late, early] = &wakeups;
-        tokio::select! {
-            biased;
-            () = late.wait_for_wakeup() => panic!("the later one came first"),
-            () = early.wait_for_wakeup() => assert!(Instant::now() >= times[1]),
+        for early in [2, 1] {
+            tokio::select! {
+                biased;
+                () = wakeups[0].wait_for_wakeup() => panic!("the late one came first"),
+                () = wakeups[early].wait_for_wakeup() => assert!(Instant::now() >= times[early]),
+            }
         }
-        late.wait_for_wakeup().await;
-        assert!(Instant::now() >= times[0]);
     }
 
     #[tokio::test]

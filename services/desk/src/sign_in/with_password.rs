@@ -236,7 +236,7 @@ mod tests {
         assert_eq!(expiry_of(sign_in_at(end, "plum orchard in the rain").await), None);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn old_browser_token_cannot_lock_out_a_known_network() {
         let (desk, _temp) = start_demo_desk().await;
         desk.accounts.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();

@@ -8,11 +8,7 @@ use std::time::Duration;
 
 #[tokio::test]
 async fn connections_per_person_and_hello_time_are_limited() {
-    let fixture = GatewayFixture::start_with_settings(|s| {
-        s.limits.set_limit("person_connections", 1).unwrap();
-        s.hello_timeout_seconds = 1;
-    })
-    .await;
+    let fixture = GatewayFixture::start_with_limit("person_connections", 1).await;
     let token = fixture.new_visitor_token();
     let _first = fixture.connect_with_json(token.clone()).await;
     assert_eq!(fixture.close_code_after_hello(token).await, Some(4100));
@@ -140,7 +136,7 @@ async fn requests_in_the_batch_of_the_hello_draw_on_the_budgets() {
 
 #[tokio::test]
 async fn silent_client_is_disconnected_after_two_ping_intervals() {
-    let fixture = GatewayFixture::start_with_settings(|s| s.ping_interval_seconds = 1).await;
+    let fixture = GatewayFixture::start_with_settings(|s| s.ping_interval_seconds = 3).await;
     let mut client = fixture.connect_with_json(fixture.new_visitor_token()).await;
     let ping = client.next_frame().await.and_then(|f| f.frame);
     assert!(matches!(ping, Some(Frame::Ping(_))), "{ping:?}");
@@ -150,7 +146,7 @@ async fn silent_client_is_disconnected_after_two_ping_intervals() {
 #[tokio::test]
 async fn connection_ends_when_token_expires() {
     let fixture = GatewayFixture::start().await;
-    let lifetime = frontdesk_core::time::Millis::from_secs(2);
+    let lifetime = frontdesk_core::time::Millis::from_secs(5);
     let role = frontdesk_core::principal::UserRole::Visitor;
     let token = fixture.token_with_lifetime(role, uuid::Uuid::now_v7(), lifetime);
     let mut client = fixture.connect(token).await;

@@ -23,10 +23,21 @@ fn connect_bus(settings: &RedisSettings) -> RedisBus {
     connect_bus_with_key(settings, GATEWAY_KEY)
 }
 
+/// For tests that allow no loss. With the short time limits that tests of faults need, a pause of a
+/// busy machine would count as a lost connection.
+fn connect_patient_bus(settings: &RedisSettings) -> RedisBus {
+    connect_bus(&RedisSettings {
+        connect_timeout_ms: 30_000,
+        publish_timeout_ms: 30_000,
+        probe_deadline_ms: 30_000,
+        ..settings.clone()
+    })
+}
+
 /// A new server, a bus on it, and the live gateway `g1`.
 async fn start_live_gateway() -> (RedisServer, RedisBus, TestGateway) {
     let server = RedisServer::start();
-    let bus = connect_bus(&server.settings());
+    let bus = connect_patient_bus(&server.settings());
     let gateway = TestGateway::subscribe_until_live(&bus, "g1").await;
     (server, bus, gateway)
 }

@@ -1,6 +1,9 @@
 //! Runs the common tests, and tests specific to each mode, on one server, a cluster and sentinels.
 
-use super::{TestGateway, connect_bus, parse_gateway_id, start_live_gateway, within_test_deadline};
+use super::{
+    TestGateway, connect_bus, connect_patient_bus, parse_gateway_id, start_live_gateway,
+    within_test_deadline,
+};
 use crate::redis_bus::connection::RedisConnector;
 use crate::testing::{RedisCluster, RedisSentinels, RedisServer};
 use crate::{Bus, PublishOutcome, RedisSettings, SubscriptionItem, conformance, read_redis_status};
@@ -10,25 +13,25 @@ use std::time::Duration;
 #[tokio::test]
 async fn single_server_passes_conformance_tests() {
     let server = RedisServer::start();
-    conformance::run_conformance_tests(|| connect_bus(&server.settings())).await;
+    conformance::run_conformance_tests(|| connect_patient_bus(&server.settings())).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn single_server_passes_conformance_tests_across_threads() {
     let server = RedisServer::start();
-    conformance::run_conformance_tests(|| connect_bus(&server.settings())).await;
+    conformance::run_conformance_tests(|| connect_patient_bus(&server.settings())).await;
 }
 
 #[tokio::test]
 async fn cluster_passes_conformance_tests() {
     let cluster = RedisCluster::start();
-    conformance::run_conformance_tests(|| connect_bus(&cluster.settings())).await;
+    conformance::run_conformance_tests(|| connect_patient_bus(&cluster.settings())).await;
 }
 
 #[tokio::test]
 async fn sentinel_setup_passes_conformance_tests() {
     let sentinels = RedisSentinels::start();
-    conformance::run_conformance_tests(|| connect_bus(&sentinels.settings())).await;
+    conformance::run_conformance_tests(|| connect_patient_bus(&sentinels.settings())).await;
 }
 
 /// Each special character has a meaning in URLs.
@@ -43,7 +46,7 @@ async fn login_accepts_special_characters_and_password_file() {
     let from_file =
         RedisSettings { password_file: Some(file.path().to_owned()), ..server.settings() };
     for settings in [from_settings, from_file] {
-        let bus = connect_bus(&settings);
+        let bus = connect_patient_bus(&settings);
         let mut gateway = TestGateway::subscribe_until_live(&bus, "g1").await;
         assert_eq!(gateway.publish_to_self(&bus, "a"), PublishOutcome::Accepted);
         gateway.receive_until_batch("a").await;

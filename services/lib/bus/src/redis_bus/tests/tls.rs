@@ -1,7 +1,7 @@
 //! Tests with a TLS server: the common tests, and certificates that must be refused.
 
 use super::super::connection::RedisConnector;
-use super::connect_bus;
+use super::connect_patient_bus;
 use crate::testing::RedisServer;
 use crate::{RedisSettings, conformance};
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
@@ -74,7 +74,7 @@ async fn tls_server_passes_conformance_tests() {
     let folder = tempfile::tempdir().unwrap();
     let ours = create_certificate_files(folder.path(), "ours", "127.0.0.1");
     let (_server, settings) = start_tls_server(&ours, "no");
-    conformance::run_conformance_tests(|| connect_bus(&settings)).await;
+    conformance::run_conformance_tests(|| connect_patient_bus(&settings)).await;
 }
 
 #[tokio::test]
