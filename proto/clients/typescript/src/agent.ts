@@ -92,6 +92,7 @@ export class Agent extends Observable {
           this.#update({ transport: undefined, stopReason: undefined, ...state, error });
           if (error) for (const id of this.#set.chats.keys()) this.#dropChat(id);
         },
+        onUnreachable: (message) => console.warn(`Frontdesk: ${message}`),
         onWelcome: (welcome) => this.#handleWelcome(welcome),
         addChat: (id) => this.#addChat(id),
         onConversationState: (summary) => this.#checkChat(summary.conversationId),

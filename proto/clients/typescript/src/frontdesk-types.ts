@@ -82,8 +82,9 @@ export interface Warning {
   /**
    * `identity-rejected`: the JWT was rejected or could not be fetched. `storage`: the storage is
    * full or forbidden. `server`: the server has corrected a mistake, such as an unknown queue.
+   * `unreachable`: three attempts in a row to connect have failed, and the client keeps trying.
    */
-  readonly code: "identity-rejected" | "storage" | "server";
+  readonly code: "identity-rejected" | "storage" | "server" | "unreachable";
   /** For developers, in English. */
   readonly message: string;
 }

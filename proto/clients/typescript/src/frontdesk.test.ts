@@ -21,6 +21,24 @@ describe("starting a chat", () => {
     expect(tab.socket.url).toBe("wss://host/chat/v1/ws");
   });
 
+  it("warns once while the server is unreachable, and starts the chat when it is back", async () => {
+    const tab = await site.openTab();
+    const workingFetch = fetch;
+    vi.stubGlobal("fetch", () => Promise.reject(new TypeError("fetch failed")));
+
+    void tab.desk.start({ text: "Hello" });
+    await settle();
+    expect(tab.warnings).toEqual([]);
+    await vi.advanceTimersByTimeAsync(120_000);
+    const message = "failed to connect to https://host/chat (no answer), retrying";
+    expect(tab.warnings).toEqual([{ code: "unreachable", message }]);
+
+    vi.stubGlobal("fetch", workingFetch);
+    site.window.dispatchEvent(new Event("online"));
+    await tab.accept();
+    expect(tab.socket.takeFrame("start").start.firstMessage?.text).toBe("Hello");
+  });
+
   it("takes the id's time from the server when the local clock is wrong", async () => {
     const tab = await site.openTab();
     const serverTimeMs = Date.now() - 13 * 3_600_000;

@@ -95,6 +95,7 @@ export class Frontdesk extends Observable {
           this.#update();
           if (error) this.#emit("error", error);
         },
+        onUnreachable: (message) => this.#warn("unreachable", message),
         onWelcome: (welcome) => this.#handleWelcome(welcome),
         onConversationState: (summary) => this.#handleSummary(summary),
         onConversationAccessLost: (id) => this.#current.drop(id),

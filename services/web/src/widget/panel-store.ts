@@ -83,7 +83,10 @@ export class PanelStore extends ObservableStore {
       () => this.notifyChange(),
       () => this.desk.state.welcome,
     );
-    this.desk.on("warning", ({ code, message }) => host.reportProblem(code, message));
+    this.desk.on("warning", ({ code, message }) => {
+      // The panel itself shows an outage, which is no mistake of the page.
+      if (code !== "unreachable") host.reportProblem(code, message);
+    });
     this.desk.on("error", ({ message }) =>
       host.reportProblem(this.desk.state.stopReason ?? "stopped", message),
     );

@@ -28,6 +28,8 @@ export interface TokenSource {
 export interface ChatClientHandlers {
   /** `error` is present when the client has stopped. */
   onConnectionState(state: ConnectionState, error?: Rejected): void;
+  /** Called once in each outage, when several attempts to connect have failed. The client goes on. */
+  onUnreachable?(message: string): void;
   /** Called for each new connection. */
   onWelcome(welcome: Welcome): void;
   /**

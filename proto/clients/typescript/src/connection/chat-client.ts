@@ -31,6 +31,8 @@ const MAX_TOKEN_REFRESH_RETRY_MS = 20_000;
 const MIN_TOKEN_REFRESH_DELAY_MS = 1_000;
 /** The client stops when the server rejects this many tokens in a row. */
 const MAX_REJECTED_TOKENS = 3;
+/** One or two failed connections in a row are normal during a restart of the server. */
+const FAILURES_BEFORE_WARNING = 3;
 /** The site does not allow this page or this visitor to use the chat. */
 const HTTP_FORBIDDEN = 403;
 
@@ -224,6 +226,7 @@ export class ChatClient {
       this.#mustKeepRetryDelay = retryAfterMs > 0;
       this.#scheduleConnect(retryAfterMs + retryDelayMs(this.#failedAttempts++, this.#random));
       this.#noteOverload(rejection);
+      this.#warnIfFailuresLast(rejection);
     } else if (rejection.reason === "anonymous_not_allowed")
       this.#stop("identity-required", rejection);
     else {
@@ -245,7 +248,15 @@ export class ChatClient {
       this.#needsNewToken ||= decision.needsNewToken;
       this.#mustKeepRetryDelay = decision.mustKeepDelay || error.retryAfterMs > 0;
       this.#scheduleConnect(Math.max(decision.delayMs, error.retryAfterMs));
+      this.#warnIfFailuresLast(helloError ?? new Error(`close code ${code}`));
     }
+  }
+
+  /** The client retries for ever, so a mistyped address would otherwise look like a hang. */
+  #warnIfFailuresLast({ message }: Error): void {
+    if (this.#failedAttempts !== FAILURES_BEFORE_WARNING) return;
+    const { baseUrl, handlers } = this.#options;
+    handlers.onUnreachable?.(`failed to connect to ${baseUrl} (${message}), retrying`);
   }
 
   #handleWelcome(connection: Connection, welcome: Welcome, cursors: EventCursor[]): void {
