@@ -188,6 +188,12 @@ test("a reply to all takes the copies of a merged email, and they leave the thre
   await page.locator(".address-line").getByText(copies.at(-1)).waitFor();
   await saveScreenshot(page, "screen-many-copies");
   assert.ok((await page.locator(".message-scroller").boundingBox()).height >= PHONE.height / 2);
+
+  const email = page.locator(".email-card", { hasText: "Any news?" });
+  assert.doesNotMatch(await email.innerText(), /colleague1@/);
+  await email.getByText(`Cc: ${copies[0]} +11`).click();
+  assert.ok((await email.innerText()).includes(copies.slice(1).join(", ")));
+  await saveScreenshot(page, "screen-many-copies-unfolded");
 });
 
 test("an ordinary email has no label, each fact shows once, and the menu is short", async () => {

@@ -14,6 +14,8 @@ import { t } from "./texts";
 import "./email-card.css";
 
 const MAX_PREVIEW_LENGTH = 200;
+/** A longer list of Cc addresses would fill a phone's screen, so it is folded. */
+const MAX_COPIES_IN_HEAD = 3;
 
 interface EmailCardProps extends ChatProps {
   line: MessageLine;
@@ -62,6 +64,7 @@ export function EmailCard(props: EmailCardProps) {
       </button>
       {isOpen && (
         <div class="email-body">
+          <FoldedCopies copies={listCopies(line)} />
           {isNewSubject(subject, chat.ticket.subject) && (
             <p class="email-subject" dir="auto">
               {subject}
@@ -96,23 +99,41 @@ export function EmailCard(props: EmailCardProps) {
   );
 }
 
+function FoldedCopies({ copies }: { copies: readonly string[] }) {
+  if (copies.length <= MAX_COPIES_IN_HEAD) return null;
+  const [first, ...others] = copies;
+  return (
+    <details class="email-copies" dir="auto">
+      <summary>{t("emailCopies", { addresses: `${first} +${others.length}` })}</summary>
+      {others.join(", ")}
+    </details>
+  );
+}
+
+function listCopies({ event, ours }: MessageLine): readonly string[] {
+  const { origin, delivery } = event?.message ?? {};
+  return (ours ? delivery?.recipients?.copies : origin?.email?.cc) ?? [];
+}
+
 /** Mail programs put a word such as "Re:", "AW:" or "回复：" before the subject of a reply. */
 function isNewSubject(subject: string | undefined, shown: string): boolean {
   const trim = (text: string) => text.replace(/^(?:\p{L}{1,4} ?[:：]\s*)+/u, "");
   return Boolean(subject) && trim(subject ?? "") !== trim(shown);
 }
 
-function describeRecipients({ chat, line: { event, ours } }: EmailCardProps): string {
+function describeRecipients({ chat, line }: EmailCardProps): string {
+  const { event, ours } = line;
   const { origin, delivery } = event?.message ?? {};
   const mailboxes = [origin?.email?.to, ...(origin?.email?.alsoTo ?? [])].filter(Boolean);
   const to = ours ? delivery?.recipients?.to : mailboxes.join(", ");
   const isToCustomer = ours && (!to || to === chat.ticket.emailAddress.toLowerCase());
   const recipient = isToCustomer ? chat.shortName : to;
-  const copies = ours ? delivery?.recipients?.copies : origin?.email?.cc;
+  const copies = listCopies(line);
+  const areCopiesInHead = copies.length > 0 && copies.length <= MAX_COPIES_IN_HEAD;
   const blindCopies = event && findBlindCopies(chat.events, event.seq);
   return [
     recipient && t("emailTo", { recipient }),
-    copies && t("emailCopies", { addresses: copies.join(", ") }),
+    areCopiesInHead && t("emailCopies", { addresses: copies.join(", ") }),
     blindCopies && blindCopiesText(blindCopies),
   ]
     .filter(Boolean)
