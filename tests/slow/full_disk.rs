@@ -120,6 +120,8 @@ async fn full_backup_target_keeps_the_old_backup_and_the_service() {
     let old_backup = disk.path().join("frontdesk-2020-01-01T00-00-00Z");
     fs::create_dir(&old_backup).unwrap();
     fs::write(old_backup.join("manifest.json"), "").unwrap();
+    // The server that made the old backup has also created the folder of the erasure log.
+    fs::create_dir(disk.path().join("erasures")).unwrap();
     let filler = disk.fill_completely();
     let names_before = list_file_names(disk.path());
     let options = ServerOptions::default()

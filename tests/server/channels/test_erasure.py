@@ -120,6 +120,16 @@ def test_restore_repeats_erasures_and_audits_both_steps(tmp_path, has_own_place)
         assert (actions.count("erase_customer"), actions.count("repeat_erasure")) == (1, 3)
 
 
+def test_restore_finds_a_log_that_has_no_entry_yet(tmp_path):
+    backup = tmp_path / "backups/first"
+    with Frontdesk(tmp_path, BACKUP__FOLDER=str(backup.parent)):
+        run_binary("ctl", "backup", backup, "--data", tmp_path / "data")
+
+    printed = run_binary("ctl", "restore", backup, "--data", tmp_path / "new")
+
+    assert "has 0 entries" in printed and "Warning" not in printed
+
+
 def test_doctor_and_restore_warn_without_a_place_for_erasures(frontdesk, tmp_path):
     data = frontdesk.folder / "data"
     run_binary("ctl", "backup", tmp_path / "backup", "--data", data)

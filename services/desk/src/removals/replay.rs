@@ -35,7 +35,12 @@ impl RemovalLog {
     }
 
     async fn list_and_replay(&self, files: &ErasureLog) -> Result<(), DeskError> {
-        let listed = tokio::time::timeout(LISTING_DEADLINE, files.list_entries()).await;
+        let listing = async {
+            // A folder that cannot be written shows in Health as soon as an entry has to wait.
+            files.create_folder().await.ok();
+            files.list_entries().await
+        };
+        let listed = tokio::time::timeout(LISTING_DEADLINE, listing).await;
         let entries = listed.map_err(log_error)?.map_err(log_error)?;
         let replayed = self.replay_lost_entries(files, &entries).await;
 

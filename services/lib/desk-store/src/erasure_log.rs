@@ -55,6 +55,13 @@ impl ErasureLog {
         }
     }
 
+    /// Lets a restore tell a log without entries from one that is lost. A bucket has no folders.
+    pub async fn create_folder(&self) -> io::Result<()> {
+        let Self::Folder(folder) = self else { return Ok(()) };
+        let folder = folder.clone();
+        spawn_blocking(move || fs::create_dir_all(folder)).await?
+    }
+
     /// Ignores files with other names.
     pub async fn list_entries(&self) -> io::Result<BTreeSet<AuditId>> {
         let names = match self {
