@@ -91,5 +91,10 @@ def select_targets(targets):
     """The arguments that make Cargo build these targets."""
     flags = sorted({target.flags for target in targets})
     is_named = all(target.is_found_by_name for target in targets)
-    packages = [] if is_named else sorted({("--package", target.package) for target in targets})
+    names = [] if is_named else sorted({target.package for target in targets})
+
+    # `--lib` would also compile the libraries that say `test = false`, which `--tests` leaves out.
+    if len(flags) > 1 and set(targets) == {one for one in list_targets() if one.package in names}:
+        flags = [("--tests",)]
+    packages = [("--package", name) for name in names]
     return [word for words in packages + flags for word in words]

@@ -41,6 +41,12 @@ def test_cargo_is_told_the_package_of_a_test_outside_the_default_members():
     assert "relay" not in plan_commands([run], is_partial=False)["build"]
 
 
+def test_library_without_tests_is_not_compiled_as_a_test():
+    [suite] = [suite for suite in TABLE.suites if suite.name == "unit/crates"]
+    arguments = select_whole_suite(TABLE, suite).arguments
+    assert "frontdesk-schema" in arguments and "--lib" not in arguments
+
+
 def test_every_test_file_is_run_by_one_suite():
     frameworks = {}
     for file in list_test_files():
