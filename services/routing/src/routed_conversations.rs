@@ -105,8 +105,10 @@ pub(crate) struct RoutedConversations {
     by_agent: BTreeSet<(AgentId, ConversationId)>,
     /// The revision of each agent whose view was found to have all held capacity.
     fully_reserved_at: HashMap<AgentId, u64>,
-    /// The list of a running comparison may still show these as open.
-    pub(crate) done_since_reconcile_start: BTreeSet<ConversationId>,
+    /// The last head of each conversation that has ended since the start of the latest comparison.
+    /// Its list may still show them as open, and so may a push, because pushes wait for their batch.
+    /// Each comparison begins without them, because the journal may have lost their ends.
+    pub(crate) done_since_reconcile_start: HashMap<ConversationId, Seq>,
     check_times: BTreeSet<(Timestamp, ConversationId)>,
 }
 
@@ -139,9 +141,18 @@ impl RoutedConversations {
         }
     }
 
-    /// Whether the summary is newer than all that routing has seen of its conversation.
+    /// Whether the summary is newer than all that routing has seen of its conversation. The last
+    /// summary of an ended one counts again, because its operation may report capacity to release.
     pub(crate) fn is_news(&self, summary: &ConversationSummary) -> bool {
-        self.conversations.get(&summary.id).is_none_or(|routed| routed.head_seq < summary.head_seq)
+        if let Some(routed) = self.conversations.get(&summary.id) {
+            return routed.head_seq < summary.head_seq;
+        }
+        let last_head = self.done_since_reconcile_start.get(&summary.id);
+        last_head.is_none_or(|last_head| *last_head <= summary.head_seq)
+    }
+
+    pub(crate) fn is_recently_done(&self, conversation: ConversationId) -> bool {
+        self.done_since_reconcile_start.contains_key(&conversation)
     }
 
     fn remove_from_agent_index(&mut self, conversation: ConversationId) {
@@ -329,8 +340,8 @@ impl RoutedConversations {
             return false;
         };
         if !routed.phase.is_live() && routed.held_capacity.is_none() {
+            self.done_since_reconcile_start.insert(conversation, routed.head_seq);
             self.forget_conversation(conversation);
-            self.done_since_reconcile_start.insert(conversation);
             return false;
         }
         routed.has_capacity_of_other_agent()

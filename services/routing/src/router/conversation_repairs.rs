@@ -11,7 +11,6 @@ use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::paging::OpenConversationPager;
 use frontdesk_rpc::api::reconcile_schedule::{ReconcileCause, is_push_overdue};
 use frontdesk_telemetry::metric_catalog;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 impl Router {
@@ -110,9 +109,8 @@ impl Router {
             self.unlisted_shards.clear();
         }
 
-        let done = std::mem::take(&mut self.conversations.done_since_reconcile_start);
-        let missed_changes = self.apply_listed_state(&data, &done);
-        let repairs = self.repair_inconsistencies(&data, &done);
+        let missed_changes = self.apply_listed_state(&data);
+        let repairs = self.repair_inconsistencies(&data);
         self.repair_conversations_missing_from_list(&data);
         self.pager = data.pager;
 
@@ -127,18 +125,17 @@ impl Router {
     }
 
     /// Returns the number of conversations whose push was lost.
-    fn apply_listed_state(
-        &mut self,
-        data: &ReconcileData,
-        done: &BTreeSet<ConversationId>,
-    ) -> usize {
+    fn apply_listed_state(&mut self, data: &ReconcileData) -> usize {
         for agent in &data.agents {
             self.update_agent(agent.clone());
         }
 
         let now = self.saga.now();
         let mut missed_changes = 0;
-        for summary in data.open_conversations.iter().filter(|s| !done.contains(&s.id)) {
+        for summary in &data.open_conversations {
+            if self.conversations.is_recently_done(summary.id) {
+                continue;
+            }
             self.conversations.forget_if_lost_by_journal(summary);
             let is_missed = self.conversations.is_news(summary) && is_push_overdue(summary, now);
             missed_changes += usize::from(is_missed && self.owns_site(&summary.site));
@@ -149,17 +146,13 @@ impl Router {
     }
 
     /// Returns the number of repairs.
-    fn repair_inconsistencies(
-        &mut self,
-        data: &ReconcileData,
-        done: &BTreeSet<ConversationId>,
-    ) -> usize {
+    fn repair_inconsistencies(&mut self, data: &ReconcileData) -> usize {
         let mut inconsistencies = reconcile::find_inconsistencies(data, self.saga.now());
         // Ignores conversations with a running operation, and contradictions that have disappeared
         // meanwhile.
         inconsistencies.retain(|conversation, inconsistency| {
             self.owns_site(&inconsistency.site)
-                && !done.contains(conversation)
+                && !self.conversations.is_recently_done(*conversation)
                 && !self.operations.has_running_operation(*conversation)
                 && !self.is_inconsistency_resolved(*conversation, inconsistency)
         });

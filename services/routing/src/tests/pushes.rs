@@ -80,6 +80,29 @@ async fn late_push_of_a_resolved_chat_keeps_no_slot() {
     assert_eq!((fixture.open_offer(1), fixture.used_slots(ANN)), (None, 0));
 }
 
+/// Pushes wait for their batch, so a comparison can find the end of a short chat before they arrive.
+#[tokio::test(start_paused = true)]
+async fn late_pushes_of_a_resolved_chat_do_not_offer_it_again() {
+    let fixture = start_quiet_routing().await;
+    fixture.open_conversation(1);
+    fixture.let_tasks_run().await;
+    fixture.roles.sessions.routing.lock().take();
+    let mut late_pushes = vec![Arc::new(fixture.summary_of(1))];
+    fixture.accept_offer(1, ANN).await.unwrap();
+    late_pushes.push(Arc::new(fixture.summary_of(1)));
+    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::RESOLVE);
+    late_pushes.push(Arc::new(fixture.summary_of(1)));
+    fixture.routing().observe_gap().await.unwrap();
+    fixture.let_tasks_run().await;
+    assert!(matches!(fixture.agent_view(ANN).reservations[0].state, ReservationState::WrapUp(_)));
+    fixture.take_notices();
+
+    fixture.routing().observe_changed_conversations(late_pushes).await.unwrap();
+    fixture.let_tasks_run().await;
+
+    assert_eq!(fixture.take_notices(), []);
+}
+
 #[tokio::test(start_paused = true)]
 async fn new_chat_does_not_overtake_those_that_waited_before_the_takeover() {
     let fixture = start_quiet_routing().await;

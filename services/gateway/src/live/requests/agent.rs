@@ -49,7 +49,6 @@ pub(super) fn accept_offer(client: &Arc<ConnectedClient>, r: &v1::AcceptOffer) -
     let client = client.clone();
     Ok(RequestExecution::Concurrent(Box::pin(async move {
         let call = client.shared.deps.routing.accept_offer(client.principal(), id, offer);
-        let call = call;
         client.shared.overload.measure_request(TimedRequest::AcceptOffer, call).await?;
         // The notice of the assignment may have arrived first. Then the connection follows already.
         common::ensure_following_and_return_state(&client, id).await
