@@ -105,9 +105,10 @@ pub(crate) struct RoutedConversations {
     by_agent: BTreeSet<(AgentId, ConversationId)>,
     /// The revision of each agent whose view was found to have all held capacity.
     fully_reserved_at: HashMap<AgentId, u64>,
-    /// The last head of each conversation that has ended since the start of the latest comparison.
-    /// Its list may still show them as open, and so may a push, because pushes wait for their batch.
-    /// Each comparison begins without them, because the journal may have lost their ends.
+    /// The `head_seq` of each conversation that routing has finished with since the latest comparison
+    /// began. Older summaries can still arrive, in that comparison's list or in a push that has waited
+    /// for its batch, and they must not make routing offer a resolved chat again. Each comparison
+    /// empties this map, because a chat is open again if a failover has lost its last events.
     pub(crate) done_since_reconcile_start: HashMap<ConversationId, Seq>,
     check_times: BTreeSet<(Timestamp, ConversationId)>,
 }
@@ -141,8 +142,11 @@ impl RoutedConversations {
         }
     }
 
-    /// Whether the summary is newer than all that routing has seen of its conversation. The last
-    /// summary of an ended one counts again, because its operation may report capacity to release.
+    /// Whether the summary is newer than all that routing has seen of its conversation.
+    ///
+    /// If routing has finished with the conversation, a repeat of its last summary counts too. For
+    /// example, a failed takeover of a resolved chat may leave a slot reserved, and routing must know
+    /// the chat again in order to release that slot.
     pub(crate) fn is_news(&self, summary: &ConversationSummary) -> bool {
         if let Some(routed) = self.conversations.get(&summary.id) {
             return routed.head_seq < summary.head_seq;
