@@ -36,8 +36,8 @@ verify: ## Check format, lints, dependencies and the rules of the repository.
 fix: node_modules/.installed ## Format the code and apply the fixes of the linters.
 	cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt --all
-	npm run fix
-	tests/lint/python.sh --fix
+	tests/tools/install.sh python
+	python3 -B tests/lint/linters --fix
 	tests/tools/go-client.sh --fix
 	$(RUNNER) --write-readme
 
