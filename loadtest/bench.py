@@ -129,14 +129,14 @@ def running_server(build, command, extra_agents=10, default_limits=False, turns_
     environment = os.environ | ({} if default_limits else raised_limits(binary)) | (settings or {})
     # A cluster logs to files.
     environment["FRONTDESK_LOG__LEVEL"] = "warn" if "cluster" in command else "error"
-    if not turns_away and b"overload_delay_ms" in subprocess.check_output([binary, "config"]):
+    if not turns_away:
         environment["FRONTDESK_GATEWAY__OVERLOAD_DELAY_MS"] = "0"
     with nullcontext(folder) if folder else tempfile.TemporaryDirectory() as folder:
         # As root, PostgreSQL runs as another user, who must be able to enter.
         os.chmod(folder, 0o711)
         arguments = ["--data", f"{folder}/data", "--output", "json", "--extra-agents", str(extra_agents)]
-        # A cluster has no sample conversations, and an earlier build may have none.
-        arguments += ["--empty"] if b"--empty" in subprocess.check_output([binary, *command, "--help"]) else []
+        # A cluster has no sample conversations.
+        arguments += ["--empty"] if command[0] == "dev" else []
         with subprocess.Popen([binary, *command, *arguments], stdout=subprocess.PIPE, env=environment) as process:
             try:
                 announcement = process.stdout.readline()

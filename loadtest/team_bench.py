@@ -103,7 +103,7 @@ def fill_history(server, database, count):
         database.run("CHECKPOINT")
 
 
-def plan_team_scenario(agents, workspace, killed_gateway, options):
+def plan_team_scenario(agents, killed_gateway, options):
     """Only the phases `steady` and `after-kill` are measured."""
     scenario = bench.read_scenario("large-team")
     arrive, steady = scenario["phases"]
@@ -119,7 +119,7 @@ def plan_team_scenario(agents, workspace, killed_gateway, options):
 
     opening_at = warm_up["arrive"] + warm_up["without"]
     opening = {"from": opening_at, "to": opening_at + OPENING_SECONDS}
-    scenario["agents"] |= {"workspace": workspace, "workspace_after_seconds": opening}
+    scenario["agents"] |= {"workspace_after_seconds": opening}
     if killed_gateway:
         kill_at = sum(warm_up.values()) + options.seconds + SECONDS_BEFORE_KILL
         scenario["faults"] = [{"name": "kill", "at_seconds": kill_at, "command": f"$LOADTEST_SIGNAL kill {killed_gateway}"}]
@@ -192,14 +192,13 @@ def team_figures(report, phases, staff):
 
 def measure_team(shape, options, build, generator, agents):
     command, kind, gateway = SHAPES[shape]
-    workspace = "reloading" if build == options.reloading else "pushed"
-    scenario, scale = plan_team_scenario(agents, workspace, None if options.no_kill else gateway, options)
+    scenario, scale = plan_team_scenario(agents, None if options.no_kill else gateway, options)
     staff = agents + math.ceil(scenario["supervisors"]["count"] * scale)
     with running_server(build, command, staff, default_limits=True, turns_away=True, settings=SETTINGS) as server:
         if history := round(options.history * scale):
             fill_history(server, kind(server), history)
         file = server.write_scenario(scenario)
-        saved = options.out / f"{workspace}-{shape}-{agents}"
+        saved = options.out / f"{shape}-{agents}"
         arguments = [f"--agents={agents}", f"--staff-source-ip={OFFICE_IP}", f"--html={saved}.html"]
         report, phases = bench.run_and_sample(server.memory_of_roles, server, generator, file, *arguments)
         Path(f"{saved}.json").write_text(json.dumps(report))
@@ -334,7 +333,6 @@ def parse_options():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("builds", nargs="+", type=Path, metavar="BUILD")
     parser.add_argument("--only", action="append", metavar="MEASUREMENT", help=f"may be repeated; by default {' '.join(ALL)}")
-    parser.add_argument("--reloading", type=Path, metavar="BUILD", help="the build that cannot push lists")
     parser.add_argument("--generator", type=Path, help="by default frontdesk-loadtest of the last build")
     parser.add_argument("--history", type=int, default=1_000_000, help="resolved conversations for 5,000 agents")
     parser.add_argument("--arrivals", type=int, default=100, help="new chats a second until all are open")
