@@ -22,6 +22,7 @@ const ALLOWED_TOP_LEVEL_FILES: &[&str] = &[
     "README.md",
     "README.zh-CN.md",
     "SECURITY.md",
+    "biome.json",
     "clippy.toml",
     "compose.yaml",
     "deny.toml",
