@@ -1,6 +1,7 @@
 //! Connects the consensus library to a `RaftTransport`.
 
 use super::encoding::{decode_json, encode_json, encode_snapshot};
+use super::storage::ElectionPause;
 use super::transport::{
     RaftTransport, RaftTransportError, VoterAddress, VoterRequest, VoterRequestKind,
 };
@@ -20,11 +21,18 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::time::Instant;
+
+/// For requests that the other voter answers only after a write to its disk. The library suggests
+/// the heartbeat interval or the election timeout, which a slow disk would miss each time. Waiting
+/// longer delays no failover, because heartbeats and new elections do not wait for these requests.
+const DISK_WRITE_DEADLINE: Duration = Duration::from_secs(3);
 
 /// Creates connections to the other voters.
 pub(crate) struct VoterConnector {
     pub(crate) own_id: u64,
     pub(crate) transport: Arc<dyn RaftTransport>,
+    pub(crate) election_pause: ElectionPause,
 }
 
 impl RaftNetworkFactory<TypeConfig> for VoterConnector {
@@ -35,6 +43,7 @@ impl RaftNetworkFactory<TypeConfig> for VoterConnector {
             own_id: self.own_id,
             peer: VoterAddress { id: target, address: node.addr.clone() },
             transport: self.transport.clone(),
+            election_pause: self.election_pause.clone(),
         }
     }
 }
@@ -44,6 +53,7 @@ pub(crate) struct VoterConnection {
     own_id: u64,
     peer: VoterAddress,
     transport: Arc<dyn RaftTransport>,
+    election_pause: ElectionPause,
 }
 
 impl VoterConnection {
@@ -99,7 +109,8 @@ impl RaftNetworkV2<TypeConfig> for VoterConnection {
     ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
         // A request without entries is a heartbeat, or the notice of a commit that replaces one.
         let cause = WorkCause::periodic_if(rpc.entries.is_empty());
-        let call = self.call_voter(VoterRequestKind::AppendEntries, &rpc, option.hard_ttl());
+        let deadline = if rpc.entries.is_empty() { option.hard_ttl() } else { DISK_WRITE_DEADLINE };
+        let call = self.call_voter(VoterRequestKind::AppendEntries, &rpc, deadline);
         let answer: StreamAppendResult<TypeConfig> = cause.apply_to(call).await?;
         Ok(answer.map_err(Into::into))
     }
@@ -107,9 +118,9 @@ impl RaftNetworkV2<TypeConfig> for VoterConnection {
     async fn vote(
         &mut self,
         rpc: VoteRequest<TypeConfig>,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call_voter(VoterRequestKind::Vote, &rpc, option.hard_ttl()).await
+        self.call_voter(VoterRequestKind::Vote, &rpc, DISK_WRITE_DEADLINE).await
     }
 
     async fn pre_vote(
@@ -117,6 +128,12 @@ impl RaftNetworkV2<TypeConfig> for VoterConnection {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        // An election begins only after a quorum has granted this request. The library asks again
+        // after each election timeout.
+        if self.election_pause.is_paused(Instant::now()) {
+            let reason = std::io::Error::other("the previous election may still be running");
+            return Err(RPCError::Network(NetworkError::new(&reason)));
+        }
         self.call_voter(VoterRequestKind::PreVote, &rpc, option.hard_ttl()).await
     }
 

@@ -74,7 +74,11 @@ impl PresenceGroup {
 
             let storage_result = storage::open_storage(disk).await;
             let storage = storage_result.map_err(|e| GroupError::Storage(e.to_string()))?;
-            let network = VoterConnector { own_id: id, transport: transport.clone() };
+            let network = VoterConnector {
+                own_id: id,
+                transport: transport.clone(),
+                election_pause: storage.log_store.election_pause.clone(),
+            };
             let raft = Raft::new(id, config, network, storage.log_store, storage.state_machine)
                 .await
                 .map_err(|e| GroupError::Storage(e.to_string()))?;

@@ -167,7 +167,7 @@ impl SagaRunner {
 
     async fn reserve_slots(&self, request: ReserveRequest) -> Result<(), ApiError> {
         let call = || self.deps.presence.reserve_capacity(request.clone());
-        calls::call_with_retries("presence.reserve", call).await
+        calls::propose_with_retries("presence.reserve", call).await
     }
 
     async fn confirm_reservation(
@@ -177,7 +177,7 @@ impl SagaRunner {
         conversation: ConversationId,
     ) -> Result<(), ApiError> {
         let presence = &self.deps.presence;
-        calls::call_with_retries("presence.confirm", || {
+        calls::propose_with_retries("presence.confirm", || {
             presence.confirm_reservation(site, agent, conversation)
         })
         .await
@@ -192,7 +192,7 @@ impl SagaRunner {
     ) -> Result<(), ApiError> {
         let presence = &self.deps.presence;
         let call = || presence.release_reservation(site, agent, conversation, wrap_up);
-        calls::call_with_retries("presence.release", call).await
+        calls::propose_with_retries("presence.release", call).await
     }
 
     /// Releases the capacity of an unsuccessful offer at once. Returns the saga's report.

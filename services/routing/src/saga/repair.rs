@@ -95,7 +95,7 @@ impl SagaRunner {
                 Some(limit) => {
                     let presence = &self.deps.presence;
                     let call = || presence.record_missed_offer(site, agent, conversation, limit);
-                    calls::call_with_retries("presence.miss", call).await?
+                    calls::propose_with_retries("presence.miss", call).await?
                 }
                 None => self.release_reservation(site, agent, conversation, wrap_up).await?,
             }

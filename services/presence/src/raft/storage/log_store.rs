@@ -1,6 +1,7 @@
 //! The log for the consensus library. Its last entries are kept in memory, all entries in the file.
 //! An entry can be read as soon as `append` has returned.
 
+use super::election_pause::ElectionPause;
 use super::file_writer::RaftFileWriter;
 use super::sqlite_file::{CachedLog, MAX_CACHED_ENTRIES, StorageChange};
 use crate::raft::encoding::encode_json;
@@ -12,6 +13,7 @@ use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
 use std::sync::Arc;
+use tokio::time::Instant;
 
 /// Entries read from the file at once for a follower that is far behind.
 const MAX_ENTRIES_PER_READ: u64 = 2_048;
@@ -21,11 +23,13 @@ const MAX_ENTRIES_PER_READ: u64 = 2_048;
 pub(crate) struct LogStore {
     cached_log: Arc<Mutex<CachedLog>>,
     writer: RaftFileWriter,
+    pub(crate) election_pause: ElectionPause,
 }
 
 impl LogStore {
     pub(super) fn new(cached_log: CachedLog, writer: RaftFileWriter) -> Self {
-        Self { cached_log: Arc::new(Mutex::new(cached_log)), writer }
+        let election_pause = ElectionPause::default();
+        Self { cached_log: Arc::new(Mutex::new(cached_log)), writer, election_pause }
     }
 
     async fn read_entries(&self, start: u64, end: u64) -> io::Result<Vec<RaftEntry>> {
@@ -94,7 +98,9 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
+        let started_at = Instant::now();
         self.writer.write_durably(StorageChange::Vote(*vote)).await?;
+        self.election_pause.record_vote_write(started_at.elapsed(), Instant::now());
         self.cached_log.lock().vote = Some(*vote);
         Ok(())
     }

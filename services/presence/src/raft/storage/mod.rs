@@ -1,6 +1,7 @@
 //! The stable storage of one voter: log, vote and snapshots in one SQLite file, which a single
 //! thread writes. The applied state is in memory and is rebuilt from the file.
 
+mod election_pause;
 mod file_writer;
 mod log_store;
 mod sqlite_file;
@@ -8,6 +9,7 @@ mod state_machine;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use election_pause::ElectionPause;
 pub(crate) use file_writer::RaftFileWriter;
 pub(crate) use log_store::LogStore;
 pub(crate) use state_machine::StateMachine;
