@@ -48,27 +48,31 @@ async fn find_process_without_active_key(database: &DeskDatabase) -> StoreResult
     Ok(holders.find(|holder| !holder.keys.usable.contains(&active)).map(|holder| holder.process))
 }
 
-pub(super) fn check_encryption(
-    postgres: &PostgresSettings,
-    redis: &RedisSettings,
-) -> [DoctorFinding; 2] {
-    [
-        check_postgres_encryption(postgres),
-        evaluate_encryption("redis tls", redis.unencrypted_remote_host(), "TLS is on", |host| {
-            format!("the connection to {host} is not encrypted: set redis.tls = true")
-        }),
-    ]
+pub(super) fn check_redis_encryption(redis: &RedisSettings) -> DoctorFinding {
+    evaluate_encryption("redis tls", redis.unencrypted_remote_host(), "TLS is on", |host| {
+        format!("the connection to {host} is not encrypted: set redis.tls = true")
+    })
 }
 
-pub(super) fn check_postgres_encryption(postgres: &PostgresSettings) -> DoctorFinding {
+/// `is_encrypted` describes a real connection, because the URL may leave TLS to the server. It is
+/// `None` if no connection could be opened.
+pub(super) fn check_postgres_encryption(
+    postgres: &PostgresSettings,
+    is_encrypted: Option<bool>,
+) -> DoctorFinding {
+    let advice = "set sslmode=verify-full in postgres.url";
     evaluate_encryption(
         "postgres tls",
         postgres.remote_host_without_verified_tls(),
         "TLS checks the server's certificate",
-        |host| {
-            format!(
-                "the certificate of {host} is not checked: set sslmode=verify-full in postgres.url"
-            )
+        |host| match is_encrypted {
+            Some(false) => format!(
+                "the connection to {host} is not encrypted: turn on TLS in PostgreSQL, and {advice}"
+            ),
+            Some(true) => format!(
+                "the connection to {host} is encrypted, but its certificate is not checked: {advice}"
+            ),
+            None => format!("these settings do not check the certificate of {host}: {advice}"),
         },
     )
 }
@@ -99,7 +103,8 @@ mod tests {
         let verdicts = |postgres: &str, redis: &str| {
             let postgres = PostgresSettings { url: postgres.into(), ..Default::default() };
             let redis = toml::from_str::<RedisSettings>(redis).unwrap();
-            check_encryption(&postgres, &redis).into_iter().map(|f| f.verdict).collect::<Vec<_>>()
+            [check_postgres_encryption(&postgres, None), check_redis_encryption(&redis)]
+                .map(|finding| finding.verdict)
         };
         use crate::doctor::finding::DoctorVerdict::{Fail, Ok, Warn};
         assert_eq!(verdicts("postgresql://u@localhost/f", ""), [Ok, Ok]);

@@ -81,10 +81,9 @@ async fn run_all_checks(
     let uses_postgres = role.is_none_or(ProcessRole::uses_postgres);
     let uses_redis = role.is_none_or(ProcessRole::uses_redis);
     findings.extend(secret_files::check_secret_file_permissions(settings_file, &settings));
-    let [postgres_tls, redis_tls] =
-        encryption::check_encryption(&settings.postgres, &settings.redis);
-    findings.extend(uses_postgres.then_some(postgres_tls));
-    findings.extend(uses_redis.then_some(redis_tls));
+    if uses_redis {
+        findings.push(encryption::check_redis_encryption(&settings.redis));
+    }
     findings.extend(file_store::check_file_store(settings.attachments.s3.as_ref()).await);
     findings.push(erasure_log::check_erasure_log(&settings).await);
 
@@ -115,10 +114,8 @@ async fn run_all_checks(
 
     findings.extend(redis);
     findings.extend(group);
-    if let Some(examination) = examination
-        && let Some(last_log) = presence_group::fetch_highest_log_index(&connection).await
-    {
-        findings.push(postgres_and_redis::check_postgres_epochs(&examination, last_log));
+    if examination.is_some() && view.is_some() {
+        findings.push(start_rehearsal::check_database_owner(&connection, role).await);
     }
 
     findings.extend(processes::check_processes(&connection, view.as_ref()).await);

@@ -31,19 +31,23 @@ pub(super) async fn check_postgres(
     settings: &PostgresSettings,
 ) -> (Vec<DoctorFinding>, Option<PostgresExamination>) {
     let requested_at = Instant::now();
-    match examine_postgres(settings).await {
+    let examined = examine_postgres(settings).await;
+    let is_encrypted = examined.as_ref().ok().map(|examination| examination.is_encrypted);
+    let encryption = check_postgres_encryption(settings, is_encrypted);
+    match examined {
         Ok(examination) => {
             let time = examination.server_time;
             let latency = requested_at.elapsed();
             let mut findings = evaluate_postgres(&examination);
             findings.push(evaluate_replication(examination.replication));
             findings.push(DoctorFinding::compare_clocks("postgres clock", now(), time, latency));
+            findings.push(encryption);
             (findings, Some(examination))
         }
-        Err(error) => (
-            vec![DoctorFinding::new_failed("postgres", format!("{error}: check postgres.url"))],
-            None,
-        ),
+        Err(error) => {
+            let detail = format!("{error}: check postgres.url");
+            (vec![DoctorFinding::new_failed("postgres", detail), encryption], None)
+        }
     }
 }
 
@@ -54,7 +58,6 @@ pub(super) async fn check_desk_postgres(
 ) -> Vec<DoctorFinding> {
     let Some(desk) = settings.separate_desk_settings() else { return Vec::new() };
     let (mut findings, examination) = check_postgres(&desk).await;
-    findings.push(check_postgres_encryption(&desk));
     if let Some(examination) = &examination {
         findings.push(check_desk_pools(&desk, examination, members).await);
     }
@@ -64,34 +67,6 @@ pub(super) async fn check_desk_postgres(
         finding.detail = finding.detail.replace("postgres.url", "postgres.desk_url");
     }
     findings
-}
-
-/// Checks that the tables belong to this presence group.
-///
-/// Epochs are positions in the group's log, so none can be higher than its end. `last_log_index`
-/// must be read after the tables.
-pub(super) fn check_postgres_epochs(
-    examination: &PostgresExamination,
-    last_log_index: u64,
-) -> DoctorFinding {
-    const CHECK: &str = "postgres epochs";
-    let highest = examination.highest_epoch;
-    if highest <= last_log_index {
-        return DoctorFinding::new_passed(
-            CHECK,
-            format!("up to {highest}; the voters' log ends at {last_log_index}"),
-        );
-    }
-
-    DoctorFinding::new_failed(
-        CHECK,
-        format!(
-            "the tables contain epochs up to {highest}, but the voters' log ends at \
-             {last_log_index}: they belong to another presence group, so this cluster cannot store \
-             messages. If the database was restored, or the voters have lost their data, and no \
-             other cluster uses the database, run DELETE FROM shards in it. No restart is needed"
-        ),
-    )
 }
 
 fn evaluate_postgres(examination: &PostgresExamination) -> Vec<DoctorFinding> {
@@ -264,13 +239,13 @@ mod tests {
             fsync: true,
             full_page_writes: true,
             encoding: "UTF8".into(),
+            is_encrypted: false,
             has_separate_desk: false,
             replication: PostgresReplication::NoStandby,
             max_connections: 100,
             frontdesk_connections: 40,
             applied_migrations: 2,
             pending_migrations: Ok(0),
-            highest_epoch: 40,
         }
     }
 
@@ -301,14 +276,6 @@ mod tests {
         ] {
             assert_eq!(verdicts(&examination)[index], verdict, "{examination:?}");
         }
-    }
-
-    #[test]
-    fn epochs_above_voters_log_fail() {
-        assert_eq!(check_postgres_epochs(&healthy_postgres(), 40).verdict, DoctorVerdict::Ok);
-        let foreign = check_postgres_epochs(&healthy_postgres(), 39);
-        assert_eq!(foreign.verdict, DoctorVerdict::Fail);
-        assert!(foreign.detail.contains("DELETE FROM shards"), "{}", foreign.detail);
     }
 
     #[test]

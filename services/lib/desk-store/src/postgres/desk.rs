@@ -2,7 +2,7 @@
 //! their own connections, at which sites take turns.
 
 use super::desk_location::locate_desk_tables;
-use super::fair_pool::{FairPostgresPool, take_turn_within};
+use super::fair_pool::{FairPostgresPool, take_turn_until};
 use crate::desk::{
     DeskDatabase, DeskDriver, DeskStoreError, LONG_READ_TURNS, MAX_WAITING_STATEMENTS, Row,
     SHARED_SCHEMAS, Schema, Statement, StatementOutcome, StoreResult, Value, log_failed_statement,
@@ -10,16 +10,16 @@ use crate::desk::{
 };
 use async_trait::async_trait;
 use bytes::BytesMut;
-use frontdesk_runtime::{FairTurns, TurnLimits, tasks};
+use frontdesk_runtime::{FairTurn, FairTurns, TurnLimits, tasks};
 use frontdesk_store::dialect::Dialect;
-use frontdesk_store::pool_meter::PoolMeter;
-use frontdesk_store::postgres::connection_pool::PostgresConnection;
+use frontdesk_store::postgres::connection_pool::{PostgresConnection, PostgresPool};
 use frontdesk_store::postgres::error::StatementError;
 use frontdesk_store::postgres::schema_migration::migrate_schemas;
 use frontdesk_store::postgres::{PostgresOpenError, PostgresSettings};
 use frontdesk_telemetry::WorkCause;
-use parking_lot::Mutex;
 use std::error::Error;
+use std::sync::Arc;
+use tokio::time::Instant;
 use tokio_postgres::types::{FromSql, IsNull, ToSql, Type, to_sql_checked};
 
 const SHORT_STATEMENT_TURNS: TurnLimits =
@@ -42,9 +42,31 @@ pub(crate) struct PostgresDesk {
     pub(super) long_read_pool: FairPostgresPool,
     pub(super) index_writer_pool: FairPostgresPool,
     transaction_turns: FairTurns,
-    transaction_meter: PoolMeter,
-    /// Each transaction takes one out, so a cancelled one closes it and is undone.
-    idle_transaction_connections: Mutex<Vec<PostgresConnection>>,
+    /// A transaction has the slot of its turn to itself.
+    transaction_pool: PostgresPool,
+}
+
+/// Dropping it before its end closes the connection, so a cancelled transaction is undone.
+struct OpenTransaction {
+    connection: Arc<PostgresConnection>,
+    has_ended: bool,
+    _turn: FairTurn,
+}
+
+impl OpenTransaction {
+    async fn end_transaction(mut self, sql: &'static str) -> Result<(), StatementError> {
+        self.connection.query_rows(sql, &[]).await?;
+        self.has_ended = true;
+        Ok(())
+    }
+}
+
+impl Drop for OpenTransaction {
+    fn drop(&mut self) {
+        if !self.has_ended {
+            self.connection.close_connection();
+        }
+    }
 }
 
 impl PostgresDesk {
@@ -64,35 +86,35 @@ impl PostgresDesk {
                 INDEX_WRITER_TURNS,
             )?,
             transaction_turns: FairTurns::new(TRANSACTION_TURNS),
-            transaction_meter: PoolMeter::new("desk-transaction", TRANSACTION_TURNS.slots.into()),
-            idle_transaction_connections: Mutex::default(),
+            transaction_pool: PostgresPool::new(
+                "desk-transaction",
+                settings,
+                TRANSACTION_TURNS.slots,
+            )?,
         })
-    }
-
-    async fn take_transaction_connection(&self) -> Result<PostgresConnection, PostgresOpenError> {
-        let idle = self.idle_transaction_connections.lock().pop();
-        if let Some(connection) = idle.filter(PostgresConnection::is_open) {
-            return Ok(connection);
-        }
-        PostgresConnection::connect(&self.settings.connection_target()?, &self.settings).await
     }
 
     async fn run_transaction(&self, statements: &[Statement]) -> StoreResult<StatementOutcome> {
         let site = site_of_statements(statements);
+        let pool = &self.transaction_pool;
         let borrowing = async {
-            let turn =
-                take_turn_within(self.settings.answer_timeout(), &self.transaction_turns, site);
-            let turn = turn.await.map_err(unavailable)?;
-            StoreResult::Ok((turn, self.take_transaction_connection().await.map_err(unavailable)?))
+            let deadline = Instant::now() + self.settings.answer_timeout();
+            let _turn = take_turn_until(deadline, &self.transaction_turns, site).await?;
+            let connection = pool.get_or_open_slot_connection(_turn.slot()).await?;
+            Ok::<_, StatementError>(OpenTransaction { connection, has_ended: false, _turn })
         };
-        let ((_turn, connection), _in_use) = self.transaction_meter.measure_wait(borrowing).await?;
+        let (transaction, _in_use) =
+            pool.meter().measure_wait(borrowing).await.map_err(unavailable)?;
 
-        connection.query_rows("BEGIN", &[]).await.map_err(unavailable)?;
-        let result = run_in_order(&connection, statements).await;
-        let end = if result.is_ok() { "COMMIT" } else { "ROLLBACK" };
-        let ended = connection.query_rows(end, &[]).await;
-        self.idle_transaction_connections.lock().extend(ended.is_ok().then_some(connection));
-        result.and_then(|outcome| ended.map(|_| outcome).map_err(unavailable))
+        transaction.connection.query_rows("BEGIN", &[]).await.map_err(unavailable)?;
+        let result = run_in_order(&transaction.connection, statements).await;
+
+        // A caller who leaves now must not abandon the commit, because that pauses all writes.
+        let ending =
+            transaction.end_transaction(if result.is_ok() { "COMMIT" } else { "ROLLBACK" });
+        let ending = tasks::spawn("postgres.desk_statement", WorkCause::current().apply_to(ending));
+        let ended = ending.await.map_err(unavailable)?;
+        result.and_then(|outcome| ended.map(|()| outcome).map_err(unavailable))
     }
 }
 
@@ -107,7 +129,8 @@ impl DeskDriver for PostgresDesk {
             return self.run_transaction(&statements).await;
         };
         let pool = if statement.is_long_read { &self.long_read_pool } else { &self.pool };
-        let borrowed = pool.borrow_connection(site_of_statements(&statements)).await;
+        let site = site_of_statements(&statements);
+        let borrowed = pool.borrow_connection(site, &statement.text.postgres).await;
         let borrowed = borrowed.map_err(unavailable)?;
 
         // The server works on if the caller leaves, so the connection is not free before the answer.

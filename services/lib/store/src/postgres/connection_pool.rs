@@ -1,50 +1,65 @@
 //! Connections that are restored automatically. Several callers share a connection, because the
-//! protocol allows pipelining. This module does not know the purpose of a statement. It measures
-//! the prepared ones, which are all except those of migrations and of checks at the start.
+//! protocol allows pipelining.
+//!
+//! A commit can wait for minutes, as `abandoned_commits.rs` explains. The pool never has more
+//! sessions on the server than it has slots, and it keeps reads away from such commits: writes
+//! leave the last slot alone, and a read skips each connection that waits for a commit.
 
+use super::abandoned_commits::ServerSessionId;
+pub use super::connection::{PostgresConnection, QueryParams};
 use super::connection_target::ConnectionTarget;
-use super::error::{HostFailure, PostgresOpenError, StatementError};
-use super::known_primary::PRIMARY_SEARCH_INTERVAL;
-use super::primary_search::{PrimarySession, connect_to_primary, find_first_value};
+use super::error::{PostgresOpenError, StatementError};
+use super::primary_search::check_abandoned_commits;
 use super::settings::PostgresSettings;
 use super::tls::PostgresTls;
 use crate::pool_meter::PoolMeter;
-use crate::statement_kind::{StatementEffect, StatementKind, count_commit};
-use bytes::Bytes;
-use frontdesk_runtime::{Backoff, RetryPauses, tasks};
-use frontdesk_telemetry::operations::OperationOutcome;
-use futures::{FutureExt as _, TryStreamExt as _};
-use std::collections::HashMap;
-use std::pin::pin;
+use crate::statement_kind::{StatementEffect, StatementKind};
+use frontdesk_runtime::{Backoff, RetryPauses};
+use parking_lot::RwLock;
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::{Mutex, Semaphore, SemaphorePermit};
-use tokio::time::{Instant, sleep, timeout};
-use tokio_postgres::error::SqlState;
-use tokio_postgres::types::ToSql;
-use tokio_postgres::{Client, CopyInSink, Row, Statement};
-use tokio_util::sync::CancellationToken;
-use tokio_util::task::AbortOnDropHandle;
+use tokio::time::{Instant, timeout};
+use tokio_postgres::Row;
 
 /// Pauses between two attempts to connect. They double up to 250 ms. Each is extended at random,
 /// at most by its own length.
 const RECONNECT_BACKOFF: Backoff =
     Backoff::doubling(Duration::from_millis(25), Duration::from_millis(250)).with_jitter(1.0..2.0);
 
-/// Longer than the time that the server allows a statement of a migration.
-const SQL_BATCH_TIMEOUT: Duration = Duration::from_secs(90);
-
 /// The server runs each statement that it was sent, also after its caller has left. More statements
 /// therefore wait in the pool, or repeated calls could keep the server busy for ever.
 const PIPELINED_STATEMENTS_PER_CONNECTION: usize = 64;
 
-pub type QueryParams<'a> = &'a [&'a (dyn ToSql + Sync)];
+/// What a caller wants to do with a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ConnectionUse {
+    Read,
+    Write,
+}
+
+impl ConnectionUse {
+    pub fn of_statement(sql: &'static str) -> Self {
+        /// By the address and the length of the text, which are cheap to compare.
+        static USES: RwLock<BTreeMap<(usize, usize), ConnectionUse>> = RwLock::new(BTreeMap::new());
+
+        let key = (sql.as_ptr().addr(), sql.len());
+        if let Some(known) = USES.read().get(&key) {
+            return *known;
+        }
+        let reads = StatementKind::of_text(sql).effect == StatementEffect::Reads;
+        *USES.write().entry(key).or_insert(if reads { Self::Read } else { Self::Write })
+    }
+}
 
 /// A few connections to one database.
 #[derive(Clone)]
 pub struct PostgresPool {
     state: Arc<PostgresPoolState>,
+    /// Writes use this many slots, from the first one on.
+    write_slot_count: usize,
 }
 
 struct PostgresPoolState {
@@ -60,22 +75,11 @@ struct PostgresPoolState {
 #[derive(Default)]
 struct ConnectionSlot {
     connection: Option<Arc<PostgresConnection>>,
+    /// The session of the last connection, which may still wait for a commit.
+    previous_session: Option<ServerSessionId>,
     /// No attempt to connect is made before this time.
     retry_after: Option<Instant>,
     reconnect_delays: Option<RetryPauses>,
-}
-
-/// An open connection, with its prepared statements.
-pub struct PostgresConnection {
-    connection_task: AbortOnDropHandle<()>,
-    client: Client,
-    target: ConnectionTarget,
-    /// Closes all connections of this process to the same server.
-    demoted: CancellationToken,
-    prepared_statements: parking_lot::Mutex<HashMap<&'static str, (Statement, StatementKind)>>,
-    /// Only for counting commits.
-    is_in_transaction: AtomicBool,
-    answer_timeout: Duration,
 }
 
 impl PostgresPool {
@@ -99,7 +103,13 @@ impl PostgresPool {
             pipeline_places: Semaphore::new(slot_count * PIPELINED_STATEMENTS_PER_CONNECTION),
             meter: PoolMeter::new(name, slot_count),
         };
-        Ok(Self { state: Arc::new(state) })
+        Ok(Self { state: Arc::new(state), write_slot_count: (slot_count - 1).max(1) })
+    }
+
+    /// For a pool that only writes, or whose owner limits the writes itself.
+    #[must_use]
+    pub fn with_writes_on_all_slots(self) -> Self {
+        Self { write_slot_count: self.pool_size(), ..self }
     }
 
     /// For a caller that chooses its own connection.
@@ -111,22 +121,55 @@ impl PostgresPool {
         self.state.slots.len()
     }
 
-    /// Returns any of the connections, and opens it if necessary.
-    async fn get_or_open_any_connection(&self) -> Result<Arc<PostgresConnection>, StatementError> {
-        let request_number = self.state.next_slot.fetch_add(1, Ordering::Relaxed);
-        self.get_or_open_preferred_connection(request_number % self.pool_size()).await
-    }
-
-    /// Returns another slot's connection if this one cannot be opened.
+    /// Returns another slot's connection if that of `own_slot` is not available for this use.
     pub async fn get_or_open_preferred_connection(
         &self,
         own_slot: usize,
+        usage: ConnectionUse,
     ) -> Result<Arc<PostgresConnection>, StatementError> {
-        self.get_or_open_slot_connection(own_slot).await.or_else(|failure| {
-            // Another connection may be open already. This does not wait for one.
-            let mut other_slots = (0..self.pool_size()).filter(|slot| *slot != own_slot);
-            other_slots.find_map(|slot| self.get_connection_if_open(slot)).ok_or(failure)
-        })
+        let connection = self.choose_connection(own_slot, usage).await?;
+        if usage == ConnectionUse::Write {
+            // Only now, because opening the connection may have shown stuck commits.
+            self.reject_write_while_commits_are_stuck().await?;
+        }
+        Ok(connection)
+    }
+
+    async fn choose_connection(
+        &self,
+        own_slot: usize,
+        usage: ConnectionUse,
+    ) -> Result<Arc<PostgresConnection>, StatementError> {
+        let slot_count = match usage {
+            ConnectionUse::Read => self.pool_size(),
+            ConnectionUse::Write => self.write_slot_count,
+        };
+
+        let own_slot = own_slot % slot_count;
+        let mut slots = (own_slot..slot_count).chain(0..own_slot);
+        let mut committing = None;
+        while let Some(slot) = slots.next() {
+            match self.open_slot_unless_held(slot).await {
+                Ok(Some(connection)) => {
+                    if usage == ConnectionUse::Write || !connection.has_unanswered_commit() {
+                        return Ok(connection);
+                    }
+                    committing = Some(connection);
+                }
+                Ok(None) => {}
+                Err(failure) => {
+                    // Another connection may be open already. This does not wait for one.
+                    let open = slots.find_map(|slot| self.get_connection_if_open(slot));
+                    return open.or(committing).ok_or(failure);
+                }
+            }
+        }
+
+        match committing {
+            Some(connection) => Ok(connection),
+            // Abandoned commits hold all slots, but the server may have finished them by now.
+            None => self.open_slot_after_check(own_slot).await,
+        }
     }
 
     /// Returns the connection of a slot if it is open and not locked.
@@ -135,32 +178,71 @@ impl PostgresPool {
         slot.connection.clone().filter(|connection| connection.is_open())
     }
 
-    /// Returns the connection of a slot, and opens it if necessary. `slot_index` must be below
-    /// `connection_count`.
-    pub(super) async fn get_or_open_slot_connection(
+    /// Returns the connection of a slot for writing, and opens it if necessary. `slot_index` must be
+    /// below `connection_count`.
+    pub async fn get_or_open_slot_connection(
         &self,
         slot_index: usize,
     ) -> Result<Arc<PostgresConnection>, StatementError> {
+        let connection = match self.open_slot_unless_held(slot_index).await? {
+            Some(connection) => connection,
+            None => self.open_slot_after_check(slot_index).await?,
+        };
+        self.reject_write_while_commits_are_stuck().await?;
+        Ok(connection)
+    }
+
+    async fn open_slot_after_check(
+        &self,
+        slot_index: usize,
+    ) -> Result<Arc<PostgresConnection>, StatementError> {
+        let checked = check_abandoned_commits(&self.state.connection_target).await;
+        let connection = self.open_slot_unless_held(slot_index).await?;
+        connection.ok_or_else(|| explain_pause(checked))
+    }
+
+    async fn reject_write_while_commits_are_stuck(&self) -> Result<(), StatementError> {
+        let target = &self.state.connection_target;
+        let checked = check_abandoned_commits(target).await;
+        if target.primary.lock_abandoned_commits().blocks_writes() {
+            return Err(explain_pause(checked));
+        }
+        Ok(())
+    }
+
+    /// `None` while an abandoned commit holds the slot.
+    async fn open_slot_unless_held(
+        &self,
+        slot_index: usize,
+    ) -> Result<Option<Arc<PostgresConnection>>, StatementError> {
+        let target = &self.state.connection_target;
         let mut slot = self.state.slots[slot_index].lock().await;
         if let Some(connection) = slot.connection.as_ref().filter(|connection| connection.is_open())
         {
-            return Ok(connection.clone());
+            return Ok(Some(connection.clone()));
         }
 
-        slot.connection = None;
+        if let Some(ended) = slot.connection.take() {
+            ended.close_connection();
+            slot.previous_session = Some(ended.session_id.clone());
+        }
+        if let Some(session) = &slot.previous_session
+            && target.primary.lock_abandoned_commits().contains_session(session)
+        {
+            return Ok(None);
+        }
         if slot.retry_after.is_some_and(|until| Instant::now() < until) {
             return Err(StatementError::NotApplied("the database is unreachable".into()));
         }
 
-        match PostgresConnection::connect(&self.state.connection_target, &self.state.settings).await
-        {
+        match PostgresConnection::connect(target, &self.state.settings).await {
             Ok(connection) => {
                 let connection = Arc::new(connection);
                 *slot = ConnectionSlot {
                     connection: Some(connection.clone()),
                     ..ConnectionSlot::default()
                 };
-                Ok(connection)
+                Ok(Some(connection))
             }
             Err(error) => {
                 let delay =
@@ -177,20 +259,22 @@ impl PostgresPool {
         sql: &'static str,
         params: QueryParams<'_>,
     ) -> Result<Vec<Row>, StatementError> {
-        let ((_place, connection), _in_use) =
-            self.meter().measure_wait(self.take_pipeline_place()).await?;
+        let waiting = self.take_pipeline_place(ConnectionUse::of_statement(sql));
+        let ((_place, connection), _in_use) = self.meter().measure_wait(waiting).await?;
         connection.query_rows(sql, params).await
     }
 
     async fn take_pipeline_place(
         &self,
+        usage: ConnectionUse,
     ) -> Result<(SemaphorePermit<'_>, Arc<PostgresConnection>), StatementError> {
         // After a longer wait, the caller would leave before the answer.
         let max_wait = self.state.settings.answer_timeout() / 2;
         let Ok(Ok(place)) = timeout(max_wait, self.state.pipeline_places.acquire()).await else {
             return Err(StatementError::NotApplied("too many statements are waiting".into()));
         };
-        Ok((place, self.get_or_open_any_connection().await?))
+        let request_number = self.state.next_slot.fetch_add(1, Ordering::Relaxed);
+        Ok((place, self.get_or_open_preferred_connection(request_number, usage).await?))
     }
 
     /// Runs a statement on any connection. Returns at most one row.
@@ -203,208 +287,18 @@ impl PostgresPool {
     }
 }
 
-impl PostgresConnection {
-    /// Opens a separate connection.
-    pub async fn connect(
-        connection_target: &ConnectionTarget,
-        settings: &PostgresSettings,
-    ) -> Result<Self, PostgresOpenError> {
-        let connection = Self::connect_without_setup(connection_target, settings).await?;
-        connection.set_up_session(settings).await?;
-        Ok(connection)
-    }
-
-    pub async fn connect_without_setup(
-        target: &ConnectionTarget,
-        settings: &PostgresSettings,
-    ) -> Result<Self, PostgresOpenError> {
-        let PrimarySession { client, traffic, demoted } =
-            connect_to_primary(target).boxed().await?;
-        let task_token = demoted.clone();
-        let connection_task = tasks::spawn("postgres.connection", async move {
-            let Some(error) = task_token.run_until_cancelled(traffic).await else { return };
-            if error == HostFailure::ReadOnly {
-                task_token.cancel();
-            }
-            tracing::debug!(%error, "connection to the database ended, the next query reconnects");
-        });
-
-        Ok(Self {
-            connection_task: AbortOnDropHandle::new(connection_task),
-            client,
-            target: target.clone(),
-            demoted,
-            prepared_statements: parking_lot::Mutex::default(),
-            is_in_transaction: AtomicBool::new(false),
-            answer_timeout: settings.answer_timeout(),
-        })
-    }
-
-    pub(super) async fn set_up_session(
-        &self,
-        settings: &PostgresSettings,
-    ) -> Result<(), PostgresOpenError> {
-        let sql = settings.session_setup_sql();
-        let result = self.execute_sql_batch_within(&sql, settings.connect_timeout()).await;
-        result.map_err(|error| PostgresOpenError::Unreachable(error.to_string()))
-    }
-
-    pub fn is_open(&self) -> bool {
-        !self.client.is_closed() && !self.demoted.is_cancelled()
-    }
-
-    /// Every request waits here, so that none waits for a former primary or trusts its answer.
-    pub async fn await_answer<T>(
-        &self,
-        limit: Duration,
-        request: impl Future<Output = Result<T, tokio_postgres::Error>>,
-    ) -> Result<T, StatementError> {
-        let answer = tokio::select! {
-            biased;
-            answer = request => answer,
-            _ = timeout(limit, self.keep_looking_for_new_primary()) => {
-                // A late answer would belong to nobody, so the connection is closed.
-                self.connection_task.abort();
-                return Err(StatementError::OutcomeUnknown("no answer in time".into()));
-            }
-        };
-
-        if self.demoted.is_cancelled() {
-            return Err(StatementError::OutcomeUnknown(
-                "the server is no longer the primary".into(),
-            ));
-        }
-        answer.map_err(|error| {
-            if error.code() == Some(&SqlState::READ_ONLY_SQL_TRANSACTION) {
-                self.demoted.cancel();
-            }
-            StatementError::from_postgres_error(&error)
-        })
-    }
-
-    /// Never returns. A search that finds another server closes this connection.
-    async fn keep_looking_for_new_primary(&self) {
-        loop {
-            sleep(PRIMARY_SEARCH_INTERVAL).await;
-            if self.target.primary.try_begin_search()
-                && let Err(error) = connect_to_primary(&self.target).boxed().await
-            {
-                tracing::debug!(%error, "found no primary, waiting for the present one");
-            }
-        }
-    }
-
-    /// Runs a statement, which is prepared once for each connection.
-    pub async fn query_rows(
-        &self,
-        sql: &'static str,
-        params: QueryParams<'_>,
-    ) -> Result<Vec<Row>, StatementError> {
-        Ok(self.query_rows_and_count(sql, params).await?.0)
-    }
-
-    /// Also returns the number of rows that the statement has changed or found.
-    pub async fn query_rows_and_count(
-        &self,
-        sql: &'static str,
-        params: QueryParams<'_>,
-    ) -> Result<(Vec<Row>, u64), StatementError> {
-        let (statement, kind) = self.prepare_statement(sql).await?;
-
-        let timer = kind.start_timer();
-        let answer = self.run_prepared_statement(&statement, params).await;
-        timer.finish(match &answer {
-            Ok(_) => OperationOutcome::Ok,
-            Err(StatementError::AlreadyExists(_) | StatementError::MissingReference(_)) => {
-                OperationOutcome::Rejected
-            }
-            Err(_) => OperationOutcome::Failed,
-        });
-
-        if answer.is_ok() {
-            self.follow_transaction(kind.effect);
-        }
-        answer
-    }
-
-    fn follow_transaction(&self, effect: StatementEffect) {
-        let is_in_transaction = &self.is_in_transaction;
-        match effect {
-            StatementEffect::Writes if !is_in_transaction.load(Ordering::Relaxed) => count_commit(),
-            StatementEffect::Reads | StatementEffect::Writes => {}
-            StatementEffect::Begins => is_in_transaction.store(true, Ordering::Relaxed),
-            StatementEffect::RollsBack => is_in_transaction.store(false, Ordering::Relaxed),
-            StatementEffect::Commits => {
-                is_in_transaction.store(false, Ordering::Relaxed);
-                count_commit();
-            }
-        }
-    }
-
-    async fn run_prepared_statement(
-        &self,
-        statement: &Statement,
-        params: QueryParams<'_>,
-    ) -> Result<(Vec<Row>, u64), StatementError> {
-        let query = async {
-            let mut stream = pin!(self.client.query_raw(statement, params.to_vec()).await?);
-            let rows: Vec<Row> = stream.as_mut().try_collect().await?;
-            Ok::<_, tokio_postgres::Error>((rows, stream.rows_affected().unwrap_or(0)))
-        };
-        self.await_answer(self.answer_timeout, query).await
-    }
-
-    /// Runs several statements without parameters, for a migration.
-    pub async fn execute_sql_batch(&self, sql: &str) -> Result<(), StatementError> {
-        self.execute_sql_batch_within(sql, SQL_BATCH_TIMEOUT).await
-    }
-
-    pub async fn execute_sql_batch_within(
-        &self,
-        sql: &str,
-        limit: Duration,
-    ) -> Result<(), StatementError> {
-        self.await_answer(limit, self.client.batch_execute(sql)).await
-    }
-
-    /// Returns the first value of a query's first row, without a prepared statement.
-    pub async fn query_text_unprepared(&self, sql: &str) -> Result<String, StatementError> {
-        let messages =
-            self.await_answer(self.answer_timeout, self.client.simple_query(sql)).await?;
-        find_first_value(&messages).ok_or_else(|| StatementError::Damaged("empty answer".into()))
-    }
-
-    /// The connection runs nothing else until the copy is finished. Dropping it stores no row.
-    pub async fn begin_copy(&self, sql: &str) -> Result<CopyInSink<Bytes>, StatementError> {
-        self.await_answer(self.answer_timeout, self.client.copy_in(sql)).await
-    }
-
-    async fn prepare_statement(
-        &self,
-        sql: &'static str,
-    ) -> Result<(Statement, StatementKind), StatementError> {
-        let find_or_prepare = async {
-            let cached = self.prepared_statements.lock().get(sql).cloned();
-            if let Some(prepared) = cached {
-                return Ok(prepared);
-            }
-            let prepared = (self.client.prepare(sql).await?, StatementKind::of_text(sql));
-            self.prepared_statements.lock().insert(sql, prepared.clone());
-            Ok(prepared)
-        };
-
-        self.await_answer(self.answer_timeout, find_or_prepare).await.map_err(|error| {
-            StatementKind::of_text(sql).start_timer().finish(OperationOutcome::Failed);
-            // Nothing has happened in the database before the statement itself is sent.
-            StatementError::NotApplied(error.to_string())
-        })
-    }
+fn explain_pause(check: Result<(), PostgresOpenError>) -> StatementError {
+    StatementError::NotApplied(match check {
+        Ok(()) => "earlier commits still wait for the database or its standby".into(),
+        Err(error) => error.to_string(),
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::postgres::test_database::create_empty_database;
+    use futures::FutureExt as _;
 
     #[tokio::test]
     async fn statement_whose_caller_leaves_a_full_pipeline_never_runs() {

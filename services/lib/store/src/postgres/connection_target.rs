@@ -34,6 +34,7 @@ pub struct ConnectionTarget {
     pub(super) hosts: Vec<PostgresHost>,
     pub(super) tls: Option<PostgresTls>,
     pub(super) connect_timeout: Duration,
+    pub(super) answer_timeout: Duration,
     pub(super) primary: Arc<KnownPrimary>,
 }
 
@@ -174,9 +175,12 @@ fn parse_connection_url(
         },
     };
 
-    // Text that is not a URL may request TLS in the driver's own syntax.
-    let requires_tls = config.get_ssl_mode() == SslMode::Require;
-    let default_ssl_mode = if requires_tls { "require" } else { "disable" };
+    // Text that is not a URL may set the mode in the driver's own syntax.
+    let default_ssl_mode = match config.get_ssl_mode() {
+        SslMode::Disable => "disable",
+        SslMode::Require => "require",
+        _ => "prefer",
+    };
     let ssl_mode = match ssl_mode.as_deref() {
         None | Some("verify-full") if trusts_system => "verify-full",
         Some(_) if trusts_system => return Err(PostgresOpenError::WeakSslMode),
@@ -214,6 +218,7 @@ impl PostgresSettings {
             password_file: self.password_file.clone(),
             tls,
             connect_timeout: self.connect_timeout(),
+            answer_timeout: self.answer_timeout(),
             primary: KnownPrimary::of_url(&self.url),
         })
     }
@@ -314,6 +319,19 @@ mod tests {
         for mode in ["disable", "prefer", "require", "verify-ca"] {
             let rejected = parse_tls(&format!("&sslmode={mode}"));
             assert!(matches!(rejected, Err(PostgresOpenError::WeakSslMode)), "{mode}");
+        }
+    }
+
+    #[test]
+    fn ssl_mode_defaults_to_prefer() {
+        for (url, mode) in [
+            ("postgresql://db/f", SslMode::Prefer),
+            ("host=db", SslMode::Prefer),
+            ("postgresql://db/f?sslmode=disable", SslMode::Disable),
+            ("host=db sslmode=disable", SslMode::Disable),
+        ] {
+            let settings = PostgresSettings { url: url.into(), ..Default::default() };
+            assert_eq!(parse_connection_url(&settings).unwrap().0.get_ssl_mode(), mode, "{url}");
         }
     }
 

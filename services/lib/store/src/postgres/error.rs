@@ -98,6 +98,20 @@ pub(super) enum HostFailure {
     Other(String),
 }
 
+impl HostFailure {
+    /// Either reason can be the one that the operator must fix.
+    pub(super) fn of_both_attempts(with_tls: &Error, without_tls: Error) -> Self {
+        let first = describe_postgres_error(with_tls);
+        match Self::from(without_tls) {
+            // Without the server's word on the first attempt, a later one may still succeed.
+            Self::LoginRejected(second) if with_tls.code().is_some() => {
+                Self::LoginRejected(format!("{first}; without TLS: {second}"))
+            }
+            second => Self::Other(format!("{first}; without TLS: {second}")),
+        }
+    }
+}
+
 impl From<Error> for HostFailure {
     fn from(error: Error) -> Self {
         let is_rejected = error.code().is_some_and(|code| {

@@ -23,7 +23,6 @@ const SELECT_SERVER_STATE: &str = "SELECT current_setting('server_version_num'):
     current_setting('synchronous_standby_names') <> '', \
     EXISTS (SELECT FROM pg_stat_replication), \
     to_regclass('separate_desk') IS NOT NULL";
-const SELECT_HIGHEST_EPOCH: &str = "SELECT coalesce(max(epoch), 0) FROM shards";
 
 /// Replication below PostgreSQL, such as that of a disk, does not show.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,6 +46,8 @@ pub struct PostgresExamination {
     /// Whether the server can repair a page that was half written during a power failure.
     pub full_page_writes: bool,
     pub encoding: String,
+    /// Whether the connection of this examination has used TLS.
+    pub is_encrypted: bool,
     /// A desk has started with a database of its own. Only some roles have its URL.
     pub has_separate_desk: bool,
     pub replication: PostgresReplication,
@@ -58,8 +59,6 @@ pub struct PostgresExamination {
     pub applied_migrations: usize,
     /// Counts those of the journal and the search index. An error keeps this program from starting.
     pub pending_migrations: Result<usize, MigrationError>,
-    /// The highest epoch of any shard; 0 if no shard was ever owned.
-    pub highest_epoch: u64,
 }
 
 /// Connects once and reads the state. Fails if no server that accepts writes can be reached, or if
@@ -73,15 +72,6 @@ pub async fn examine_postgres(
     let row = rows.first().ok_or_else(|| PostgresOpenError::Unreachable("no answer".into()))?;
     let applied = read_applied_migrations(&connection).await.map_err(to_unreachable_error)?;
     let pending = plan_migrations(Dialect::Postgres, POSTGRES_SCHEMAS, &applied);
-    let highest_epoch: i64 = match applied.len() {
-        0 => 0,
-        _ => connection
-            .query_rows(SELECT_HIGHEST_EPOCH, &[])
-            .await
-            .map_err(to_unreachable_error)?
-            .first()
-            .map_or(0, |r| r.get(0)),
-    };
 
     Ok(PostgresExamination {
         major_version: row.get::<_, i32>(0) / 10_000,
@@ -91,6 +81,7 @@ pub async fn examine_postgres(
         max_connections: row.get(4),
         frontdesk_connections: row.get(5),
         encoding: row.get(6),
+        is_encrypted: connection.is_encrypted,
         has_separate_desk: row.get(9),
         replication: match (row.get::<_, bool>(7), row.get::<_, bool>(8)) {
             (false, false) => PostgresReplication::NoStandby,
@@ -100,6 +91,5 @@ pub async fn examine_postgres(
         },
         applied_migrations: applied.len(),
         pending_migrations: pending.map(|pending| pending.len()),
-        highest_epoch: u64::try_from(highest_epoch).unwrap_or(0),
     })
 }

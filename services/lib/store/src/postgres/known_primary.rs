@@ -1,11 +1,13 @@
 //! Remembers which server accepts writes. All connections of a process to one database share this,
 //! so the first one that notices a failover closes the others.
 
-use parking_lot::Mutex;
+use super::abandoned_commits::{AbandonedCommits, ServerSessionId};
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -23,8 +25,22 @@ pub(super) struct ServerLocation {
     pub(super) address: Option<IpAddr>,
 }
 
-#[derive(Default)]
-pub(super) struct KnownPrimary(Mutex<KnownPrimaryState>);
+pub(super) struct KnownPrimary {
+    state: Mutex<KnownPrimaryState>,
+    abandoned_commits: Mutex<AbandonedCommits>,
+    /// A check of the abandoned commits needs a connection, so only one runs at a time.
+    pub(super) check_permit: Semaphore,
+}
+
+impl Default for KnownPrimary {
+    fn default() -> Self {
+        Self {
+            state: Mutex::default(),
+            abandoned_commits: Mutex::default(),
+            check_permit: Semaphore::new(1),
+        }
+    }
+}
 
 #[derive(Default)]
 struct KnownPrimaryState {
@@ -40,8 +56,20 @@ impl KnownPrimary {
         PRIMARIES_BY_URL.lock().entry(url.to_owned()).or_default().clone()
     }
 
+    pub(super) fn lock_abandoned_commits(&self) -> MutexGuard<'_, AbandonedCommits> {
+        self.abandoned_commits.lock()
+    }
+
+    /// A commit on a former primary takes no connection of the present one, so it is not recorded.
+    pub(super) fn abandon_commit(&self, session: ServerSessionId) {
+        let state = self.state.lock();
+        if state.server_start_time.as_ref() == Some(&session.server_start_time) {
+            self.lock_abandoned_commits().add_session(session, Instant::now());
+        }
+    }
+
     pub(super) fn last_location(&self) -> ServerLocation {
-        self.0.lock().location
+        self.state.lock().location
     }
 
     /// Returns the token that closes all connections to this server. Those to another one close now.
@@ -50,7 +78,7 @@ impl KnownPrimary {
         location: ServerLocation,
         server_start_time: &str,
     ) -> CancellationToken {
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         let previous = state.server_start_time.replace(server_start_time.to_owned());
         if previous.is_some_and(|previous| previous != server_start_time) {
             tracing::info!(
@@ -70,7 +98,7 @@ impl KnownPrimary {
 
     /// Succeeds once in each interval, because the server may only be overloaded.
     pub(super) fn try_begin_search(&self) -> bool {
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         let is_due = state.last_search.is_none_or(|at| at.elapsed() >= PRIMARY_SEARCH_INTERVAL);
         if is_due {
             state.last_search = Some(Instant::now());

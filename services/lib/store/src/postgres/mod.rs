@@ -2,6 +2,8 @@
 //! processes use one database at once. Epochs, heads and unique keys in the statements prevent
 //! conflicts between them; no process relies on its memory for that.
 
+mod abandoned_commits;
+mod connection;
 pub mod connection_pool;
 pub mod connection_target;
 #[cfg(test)]
@@ -16,10 +18,14 @@ pub mod local_server;
 #[cfg(test)]
 mod migration_tests;
 pub mod move_mark;
+mod owner_guard;
+pub mod ownership;
 pub mod pooler_check;
 mod primary_search;
 pub mod schema_migration;
 mod settings;
+#[cfg(test)]
+mod stuck_commit_tests;
 #[cfg(any(test, feature = "conformance"))]
 pub mod test_database;
 #[cfg(any(test, feature = "conformance"))]
@@ -31,4 +37,5 @@ mod tls_tests;
 pub use error::PostgresOpenError;
 pub use examination::{PostgresExamination, PostgresReplication, examine_postgres};
 pub use journal::PostgresJournal;
+pub use owner_guard::OwnerGuard;
 pub use settings::PostgresSettings;

@@ -1,5 +1,6 @@
 //! The settings of the database connection.
 
+use super::owner_guard::OwnerGuard;
 use frontdesk_core::format::DataFormat;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -13,7 +14,7 @@ use std::time::Duration;
 pub struct PostgresSettings {
     /// `postgresql://user:password@host:port/database?sslmode=verify-full`. Several hosts are
     /// separated by commas. Frontdesk uses the one that accepts writes, and follows a failover.
-    /// Without `sslmode` there is no TLS.
+    /// Without `sslmode`, it uses TLS if the server offers it, and does not check the certificate.
     pub url: String,
     /// A file with the password, if `url` has none. It is read for each new connection.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -45,7 +46,8 @@ pub struct PostgresSettings {
     /// a connection waits up to 20 ms by itself. Keep this below `gateway.overload_delay_ms`.
     #[schemars(range(min = 0, max = 255))]
     pub commit_interval_ms: u8,
-    /// Connections of each `sessions` process for everything else.
+    /// Connections of each `sessions` process for everything else. With two or more, one is kept
+    /// for reads, which then go on while commits wait for a standby.
     #[schemars(range(min = 1, max = 255))]
     pub other_connections: u8,
     /// How long an attempt to connect to one host may take.
@@ -60,6 +62,9 @@ pub struct PostgresSettings {
     /// Only the move itself sets this.
     #[serde(skip)]
     pub accepts_unfinished_move: bool,
+    /// Set for the roles of a cluster. An operator's command belongs to no presence group.
+    #[serde(skip)]
+    pub owner_guard: Option<OwnerGuard>,
 }
 
 impl Default for PostgresSettings {
@@ -79,6 +84,7 @@ impl Default for PostgresSettings {
             statement_timeout_ms: 3_000,
             active_format: DataFormat::FIRST,
             accepts_unfinished_move: false,
+            owner_guard: None,
         }
     }
 }

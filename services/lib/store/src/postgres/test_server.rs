@@ -12,8 +12,10 @@ use std::time::{Duration, Instant};
 /// The longest time that a start may take on a busy machine.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Accepts connections with TLS only.
+/// Accepts connections with TLS only, except from the user `unencrypted`.
 const TLS_ONLY_HBA_RULES: &str = "\
+hostssl all unencrypted 127.0.0.1/32 reject
+hostnossl all unencrypted 127.0.0.1/32 trust
 hostssl all certified 127.0.0.1/32 cert
 hostssl all secretive 127.0.0.1/32 scram-sha-256
 hostssl all all 127.0.0.1/32 trust

@@ -88,7 +88,8 @@ async fn ssl_mode_decides_which_certificates_are_accepted() {
     }
     let system_ca_error = log_in(&server, "postgres", "?sslmode=verify-full").await.unwrap_err();
     assert!(system_ca_error.contains("certificate"), "{system_ca_error}");
-    let unencrypted_error = log_in(&server, "postgres", "").await.unwrap_err();
+    log_in(&server, "postgres", "").await.unwrap();
+    let unencrypted_error = log_in(&server, "postgres", "?sslmode=disable").await.unwrap_err();
     assert!(
         unencrypted_error.contains("no encryption") || unencrypted_error.contains("pg_hba"),
         "{unencrypted_error}"
@@ -152,7 +153,15 @@ async fn check_client_logins(
     log_in(server, "secretive:let%20me%20in", &query_with_binding).await.unwrap();
     let error = log_in(server, "secretive:let%20me", &query).await.unwrap_err();
     assert!(error.contains("password") && !error.contains("let me"), "{error}");
-    assert!(examine_postgres(&root).await.is_ok());
+    assert!(examine_postgres(&root).await.unwrap().is_encrypted);
+
+    // The server rejects this login with TLS, and accepts it without.
+    connection.execute_sql_batch("CREATE USER unencrypted").await.unwrap();
+    let examination = examine_postgres(&user_settings(server, "unencrypted", "")).await;
+    assert!(!examination.unwrap().is_encrypted);
+    assert!(examine_postgres(&user_settings(server, "unencrypted", &query)).await.is_err());
+    let error = log_in(server, "certified", "").await.unwrap_err();
+    assert!(error.contains("certificate") && error.contains("without TLS"), "{error}");
 
     let file = tempfile::NamedTempFile::new().unwrap();
     let mut settings = user_settings(server, "secretive", &query);

@@ -50,7 +50,8 @@ impl PostgresAttachments {
         migrate_schemas(settings, &[]).await?;
         Ok(Self {
             download_pool: PostgresPool::new("file-download", settings, DOWNLOAD_CONNECTIONS)?,
-            upload_pool: PostgresPool::new("file-upload", settings, UPLOAD_CONNECTIONS)?,
+            upload_pool: PostgresPool::new("file-upload", settings, UPLOAD_CONNECTIONS)?
+                .with_writes_on_all_slots(),
         })
     }
 }

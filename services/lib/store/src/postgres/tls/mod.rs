@@ -3,6 +3,9 @@
 //! without a restart.
 
 mod certificate_verifier;
+mod handshake_witness;
+
+pub(super) use handshake_witness::HandshakeWitness;
 
 use super::error::PostgresOpenError;
 use certificate_verifier::{CertificateCheck, SslModeVerifier, tls_setup_error};
@@ -18,7 +21,7 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 /// How to use TLS for a connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct PostgresTls {
-    /// Continue without TLS if the server does not support it.
+    /// Continue without TLS if the server does not offer it, or if the login fails with it.
     pub(super) optional: bool,
     certificate_check: CertificateCheck,
     files: PostgresTlsFiles,
