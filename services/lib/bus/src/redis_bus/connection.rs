@@ -11,8 +11,9 @@ use redis::io::tcp::TcpSettings;
 use redis::sentinel::{SentinelClient, SentinelClientBuilder, SentinelServerType};
 use redis::{
     AsyncConnectionConfig, Client, Cmd, ConnectionAddr, ConnectionInfo, FromRedisValue,
-    IntoConnectionInfo as _, ProtocolVersion, RedisError,
+    IntoConnectionInfo as _, ProtocolVersion, RedisError, Value,
 };
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -35,6 +36,8 @@ pub(super) enum RedisConnectionError {
     TimedOut(Duration),
     #[error("the sentinels have chosen another master")]
     MasterChanged,
+    #[error("the server is a replica, so redis.host must lead to its master")]
+    Replica,
 }
 
 /// An open connection. Clones share it; it closes when the last clone is dropped.
@@ -60,6 +63,29 @@ impl RedisConnection {
             }
         };
         Ok(with_deadline(deadline, answer).await??)
+    }
+
+    /// Fails if the server is a replica, or does not answer.
+    ///
+    /// A master that becomes a replica keeps its connections and accepts all our commands. But what
+    /// is published there does not reach the new master, and the new master does not count the
+    /// subscribers of its replicas. Processes would bypass Redis for ever, and nothing would fail.
+    pub(super) async fn require_master(
+        &mut self,
+        deadline: Duration,
+    ) -> Result<(), RedisConnectionError> {
+        if let Self::Cluster(_) = self {
+            // The client library follows the masters of a cluster.
+            return Ok(());
+        }
+
+        // Unlike `ROLE` and `INFO`, every login may run `HELLO`.
+        let fields: HashMap<String, Value> =
+            self.send_command(redis::cmd("HELLO").arg(3), deadline).await?;
+        match fields.get("role").map(String::from_redis_value_ref) {
+            Some(Ok(role)) if role == "replica" => Err(RedisConnectionError::Replica),
+            _ => Ok(()),
+        }
     }
 
     /// Subscribes to a sharded channel. Its messages go to the push sender.
@@ -103,13 +129,25 @@ impl RedisConnector {
         self.open_with_config(AsyncConnectionConfig::new(), |cluster| cluster).await
     }
 
-    /// Like `open_connection`, for a connection that also receives push messages.
+    /// Like `open_connection`, but rejects a replica. The next attempt looks the name up again.
+    pub(super) async fn open_master_connection(
+        &mut self,
+    ) -> Result<RedisConnection, RedisConnectionError> {
+        let mut connection = self.open_connection().await?;
+        connection.require_master(self.plan.publish_timeout).await?;
+        Ok(connection)
+    }
+
+    /// Like `open_master_connection`, for a connection that also receives push messages.
     pub(super) async fn open_push_connection(
         &mut self,
         push_sender: impl AsyncPushSender + Clone,
     ) -> Result<RedisConnection, RedisConnectionError> {
         let config = AsyncConnectionConfig::new().set_push_sender(push_sender.clone());
-        self.open_with_config(config, |cluster| cluster.push_sender(push_sender)).await
+        let mut connection =
+            self.open_with_config(config, |cluster| cluster.push_sender(push_sender)).await?;
+        connection.require_master(self.plan.publish_timeout).await?;
+        Ok(connection)
     }
 
     async fn open_with_config(
@@ -161,9 +199,7 @@ impl RedisConnector {
         let mut sentinels_checked_at = Instant::now();
         loop {
             tokio::time::sleep(self.plan.probe_interval).await;
-            let pong =
-                connection.send_command::<()>(&redis::cmd("PING"), self.plan.publish_timeout).await;
-            if let Err(error) = pong {
+            if let Err(error) = connection.require_master(self.plan.publish_timeout).await {
                 return error;
             }
             if sentinels_checked_at.elapsed() >= SENTINEL_CHECK_INTERVAL {

@@ -76,7 +76,7 @@ impl RedisPublisher {
         let mut outage_logged = false;
         let mut pauses = self.plan.reconnect_pauses();
         loop {
-            let error = match connector.open_connection().await {
+            let error = match connector.open_master_connection().await {
                 Ok(connection) => {
                     outage_logged = false;
                     tracing::info!("connected to Redis for publishing");

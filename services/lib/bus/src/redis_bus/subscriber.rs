@@ -155,6 +155,8 @@ enum SubscriptionEnd {
     Disconnected,
     /// No probe came back in time.
     ProbeTimedOut,
+    /// Probes still return through a replica, so they do not show this.
+    ServerBecameReplica,
 }
 
 /// The task that keeps one subscription alive.
@@ -187,14 +189,22 @@ impl RedisSubscriber {
             let subscription_lost = Arc::new(Notify::new());
             match self.subscribe_to_gateway_channel(&mut connector, subscription_lost.clone()).await
             {
-                Ok(_connection) => {
-                    let end = self.probe_until_failure(&subscription_lost).await;
+                Ok(connection) => {
+                    let demotion = wait_until_replica(self.plan.clone(), connection);
+                    let end = tokio::select! {
+                        end = self.probe_until_failure(&subscription_lost) => end,
+                        () = demotion => SubscriptionEnd::ServerBecameReplica,
+                    };
                     self.state.set_live(false);
                     self.state.probes.lock().forget_probes();
                     match end {
                         SubscriptionEnd::Disconnected => tracing::warn!(
                             event = "bus.subscriber_disconnected",
                             "lost connection to Redis, subscribing again"
+                        ),
+                        SubscriptionEnd::ServerBecameReplica => tracing::warn!(
+                            event = "bus.subscriber_disconnected",
+                            "the Redis server has become a replica, subscribing again"
                         ),
                         SubscriptionEnd::ProbeTimedOut => frontdesk_telemetry::warn_after_start!(
                             event = "bus.probe_timed_out",
@@ -270,6 +280,17 @@ impl RedisSubscriber {
                     live_until = Instant::now() + self.plan.probe_deadline;
                 }
             }
+        }
+    }
+}
+
+/// Ignores other failures, because the probes judge those.
+async fn wait_until_replica(plan: Arc<RedisConnectionPlan>, mut connection: RedisConnection) {
+    loop {
+        tokio::time::sleep(plan.probe_interval).await;
+        let role = connection.require_master(plan.publish_timeout).await;
+        if matches!(role, Err(RedisConnectionError::Replica)) {
+            return;
         }
     }
 }

@@ -28,6 +28,21 @@ async fn bus_recovers_after_server_restart() {
 }
 
 #[tokio::test]
+async fn replica_counts_as_unavailable_until_it_is_the_master_again() {
+    let (server, bus, mut gateway) = start_live_gateway().await;
+    let new_master = RedisServer::start();
+    server.run_command::<()>(&["ACL", "SETUSER", "default", "-role", "-info"]).unwrap();
+
+    let port = new_master.port().to_string();
+    server.run_command::<()>(&["REPLICAOF", "127.0.0.1", &port]).unwrap();
+    gateway.wait_until_live_is(false).await;
+    gateway.publish_until_outcome(&bus, "lost", PublishOutcome::BusUnavailable).await;
+
+    server.run_command::<()>(&["REPLICAOF", "NO", "ONE"]).unwrap();
+    check_delivery_recovers(&bus, &mut gateway).await;
+}
+
+#[tokio::test]
 async fn messages_without_the_gateways_key_are_dropped() {
     let (server, bus, mut gateway) = start_live_gateway().await;
     let forger = connect_bus_with_key(&server.settings(), DeliveryKey::from_bytes([2; 32]));
