@@ -1,8 +1,9 @@
 # Frontdesk with a PostgreSQL that CloudNativePG runs. Install that operator first, and replace the
 # address of Redis with yours. The operator creates the secret frontdesk-db-app.
 #
-# Its address does not check the server's certificate. For that, name a secret of your own whose
-# address ends in ?sslmode=verify-full, and set postgres.tlsSecret.name.
+# Its address has no sslmode, which means `prefer`: Frontdesk uses TLS if the server offers it, but
+# does not check the certificate. To demand TLS and check it, name a secret of your own whose address
+# ends in ?sslmode=verify-full, and set postgres.tlsSecret.name.
 shape: roles
 extraObjects:
   - apiVersion: postgresql.cnpg.io/v1

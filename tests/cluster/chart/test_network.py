@@ -269,6 +269,7 @@ class Routes(unittest.TestCase):
         return any(
             path == value
             or (kind == "Prefix" and path.startswith(value.rstrip("/") + "/"))
+            or (kind == "ImplementationSpecific" and path.startswith(value))
             for kind, value in rules
         )
 
@@ -316,8 +317,21 @@ class Routes(unittest.TestCase):
                     for resource in chart.find_objects(objects, "Ingress")
                 }
                 self.check_public_paths(paths["fd-frontdesk-gateway"], demo=False)
-                grpc = sorted(path[1:] for _, path in paths["fd-frontdesk-gateway-grpc"])
-                self.assertEqual(grpc, self.services)
+                grpc = paths["fd-frontdesk-gateway-grpc"]
+                self.assertEqual(sorted(path.strip("/") for _, path in grpc), self.services)
+                for service in self.services:
+                    self.assertTrue(self.is_path_allowed(grpc, f"/{service}/Method"), service)
+                    self.assertFalse(self.is_path_allowed(grpc, f"/{service}Internal/Method"), service)
+
+    def test_each_controller_accepts_the_types_of_its_paths(self):
+        """ingress-nginx rejects other characters in a standard type. Only it is known to take its own type as a prefix."""
+        schema = chart.load_chart().schema["properties"]["routes"]["properties"]["ingress"]["properties"]
+        for controller in filter(None, schema["controller"]["enum"]):
+            values = chart.values_with("routes.demo", True, chart.chart_cases()[f"ingress {controller}"])
+            for resource in chart.find_objects(chart.render_objects(values), "Ingress"):
+                for path in resource["spec"]["rules"][0]["http"]["paths"]:
+                    needs_own_type = controller == "nginx" and not re.fullmatch(r"/[A-Za-z0-9_/-]*", path["path"])
+                    self.assertEqual(path["pathType"] == "ImplementationSpecific", needs_own_type, (controller, path))
 
     def test_routes_lead_to_existing_service_ports(self):
         for name, values in chart.chart_cases().items():

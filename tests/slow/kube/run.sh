@@ -5,6 +5,7 @@ cd "$(dirname "$0")/../../.."
 
 # A named cluster is tested with the user's own programs.
 if [ -z "${KUBE_CONTEXT:-}" ] || ! hash kubectl helm 2>/dev/null; then tests/tools/install.sh kube; fi
+tests/tools/install.sh go
 export PATH=$PATH:$PWD/target/tools/kube/bin
 # The harness starts its Jobs from this machine. The variant below also builds it.
 if [ "${BINARIES:-}" ]; then
@@ -13,6 +14,7 @@ if [ "${BINARIES:-}" ]; then
 elif [ "${KUBE_CONTEXT:-}${PACKAGES:-}" ]; then
   tests/tools/cargo-build.sh dev --bin frontdesk-loadtest --test tidy
 fi
+target/tools/go/bin/go -C tests/slow/kube/ingress-nginx build -o "$PWD/target/ingress-nginx-check"
 steps=${STEPS:-test}
 tests=(tests/tools/pytest.sh --exitfirst --verbose --tb=short -k "${steps// / or }" "$@")
 if [ -z "${KUBE_CONTEXT:-}" ]; then

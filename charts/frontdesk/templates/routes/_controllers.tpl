@@ -7,6 +7,29 @@
 {{- end -}}
 {{- end }}
 
+{{/*
+A path of an Ingress, in a form that the controller accepts: (list $ (dict "type" "Prefix" "path" "/v1")).
+
+From 1.12.0 on, ingress-nginx has versions that allow only letters, digits, "-", "_" and "/" in the types
+Exact and Prefix (its issue 11176), and the name of each gRPC service has dots. Its own type takes any
+path, and matches all that begin with it, so a prefix gets a slash at its end. Other controllers keep the
+standard types, because some of them would match that type exactly.
+*/}}
+{{- define "frontdesk.ingressPath" -}}
+{{- $root := index . 0 -}}
+{{- $rule := index . 1 -}}
+{{- $controller := include "frontdesk.ingressController" $root -}}
+{{- /* With "other", the user writes the annotations, but the class may still be that of ingress-nginx. */ -}}
+{{- $isNginx := contains "nginx" (ternary (toString $root.Values.routes.ingress.className) $controller (eq $controller "other")) -}}
+{{- if and $isNginx (not (regexMatch "^[A-Za-z0-9_/-]+$" $rule.path)) -}}
+path: {{ $rule.path }}{{ if eq $rule.type "Prefix" }}/{{ end }}
+pathType: ImplementationSpecific
+{{- else -}}
+path: {{ $rule.path }}
+pathType: {{ $rule.type }}
+{{- end -}}
+{{- end }}
+
 {{/* With "Cluster", all clients would have the address of a node, and share its rate limits. */}}
 {{- define "frontdesk.trafficPolicy" -}}
 {{- .Values.gateway.service.externalTrafficPolicy | default (ternary "Local" "Cluster" (empty .Values.gateway.trustedProxies)) -}}

@@ -34,8 +34,7 @@ spec:
       http:
         paths:
           {{- range $paths }}
-          - path: {{ .path }}
-            pathType: {{ .type }}
+          - {{- include "frontdesk.ingressPath" (list $ .) | nindent 12 }}
             backend:
               service:
                 name: {{ include "frontdesk.name" (list $ $name) }}
