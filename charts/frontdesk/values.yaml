@@ -376,6 +376,8 @@ presence:
   replicas: 3
   # -- Number of voters at the first install. **Never change it afterwards.**
   initialVoters: 3
+  # -- Let an upgrade pass although a voter is down. Kubernetes then replaces no voter, so delete the pods that need the new values. Set it back when all voters are ready.
+  repair: false
   storage:
     # -- Size of each voter's volume, which holds the Raft log and its snapshots.
     size: 2Gi
@@ -389,7 +391,7 @@ presence:
     # -- Its priority, which must be above that of the other roles. On a full node, a voter displaces any pod with a lower one. Kubernetes rejects a later change.
     value: 1000
   scaleGuard:
-    # -- Let the API server reject changes of the number of voters that do not come from Helm (such as `kubectl scale`), and every change of `initialVoters`. This creates two objects outside the namespace.
+    # -- Let the API server reject changes of the number of voters that do not come from Helm (such as `kubectl scale`), every change of `initialVoters`, and every step of a rollout that would cost the quorum. This creates admission policies, which are objects outside the namespace.
     enabled: true
   voterHooks:
     # -- Run a hook before and after each upgrade or rollback. The first removes surplus voters, the second waits for new ones.

@@ -15,6 +15,7 @@
 {{- include "frontdesk.checkJitter" . -}}
 {{- include "frontdesk.checkOwnersDrain" . -}}
 {{- include "frontdesk.checkEngines" . -}}
+{{- include "frontdesk.checkVoters" . -}}
 {{- end -}}
 {{- include "frontdesk.checkSources" . -}}
 {{- include "frontdesk.checkWays" . -}}

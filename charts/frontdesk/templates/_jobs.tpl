@@ -28,7 +28,7 @@ securityContext:
 {{- end }}
 
 {{/*
-A hook: (dict "root" $ "name" … "component" … "is" … "on" … "weight" … "priority" … "args" … "env" …).
+A hook: (dict "root" $ "name" … "component" … "is" … "on" … "weight" … "priority" … "args" … "env" … "annotations" …).
 With "early" it may run before the release's own account exists.
 Its command gives up by itself. A deadline of the job would delete the pod and its log.
 */}}
@@ -41,7 +41,7 @@ metadata:
   labels:
     {{- include "frontdesk.labels" $component | nindent 4 }}
   annotations:
-    {{- with .root.Values.commonAnnotations }}
+    {{- with merge dict (.annotations | default dict) .root.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
     frontdesk/stage: {{ include "frontdesk.stage" .root }}

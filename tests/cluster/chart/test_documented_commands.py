@@ -149,16 +149,19 @@ class DocumentedCommands(unittest.TestCase):
         if words[:2] == ["create", "namespace"]:
             self.assertEqual(words[2:], [namespace])
             return
+        object_names = kubectl_names(objects)
+        if words[0] == "delete" and words[1].startswith("validatingadmissionpolicy"):
+            self.assertLessEqual({f"{kind}/{name}" for kind in words[1].split(",") for name in words[2:]}, object_names)
+            return
         self.assertEqual(words[:2], ["-n", namespace])
         verb, *rest = words[2:]
-        object_names = kubectl_names(objects)
         if verb == "create":
             self.check_secret_command(rest)
             return
         if "-l" in rest:
             self.check_selector(rest[rest.index("-l") + 1], rest, objects)
             return
-        kinds = {"exec": "pod", "logs": "pod", "describe": None, "get": None, "rollout": None}
+        kinds = {"exec": "pod", "logs": "pod", "describe": None, "get": None, "rollout": None, "wait": None}
         targets = [w for w in rest if not w.startswith("-") and w not in ("status", "restart", "pod", "certificate")]
         targets = [re.sub("^deploy/", "deployment/", target) for target in targets]
         if verb in ("delete", "patch"):

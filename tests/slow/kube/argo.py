@@ -1,6 +1,7 @@
 """Syncs the chart by the rules of Argo CD. It renders without a cluster, and knows no install or upgrade."""
 
 import json
+import time
 
 import yaml
 
@@ -13,6 +14,10 @@ POST_SYNC = {"post-install", "post-upgrade"}
 
 def read_annotation(resource, name):
     return resource["metadata"].get("annotations", {}).get(f"helm.sh/{name}", "")
+
+
+def read_wave(resource):
+    return int(resource["metadata"].get("annotations", {}).get("argocd.argoproj.io/sync-wave", 0))
 
 
 def run_hook(hook):
@@ -37,7 +42,11 @@ def start_sync(options=""):
     run_phase(objects, PRE_SYNC)
 
     resources = [resource for resource in objects if not read_annotation(resource, "hook")]
-    run(f"{KUBECTL} apply -f -", json.dumps({"apiVersion": "v1", "kind": "List", "items": resources}))
+    for index, wave in enumerate(sorted(set(map(read_wave, resources)))):
+        # Argo CD pauses between two waves.
+        time.sleep(2 if index else 0)
+        items = [resource for resource in resources if read_wave(resource) == wave]
+        run(f"{KUBECTL} apply -f -", json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
     return objects
 
 

@@ -6,7 +6,7 @@ postgres:
   passwordSecret: { name: gitops-login }
 redis: { existingSecret: { name: gitops-login } }
 setup: { site: "", existingSecret: { name: frontdesk-keys, documentKey: "" } }
-# The earlier steps have used up the other volumes.
+# No other step uses this access mode.
 presence: { storage: { accessMode: ReadWriteOnce } }
 routes: { ingress: { enabled: true, controller: traefik, hosts: [localhost, proxy.frontdesk] } }
 # One gateway keeps all budgets, and has the weight of two. The proxy runs on the node.

@@ -13,6 +13,7 @@ from release import (
     HELM, HERE, KUBECTL, START_JOB, chatting, in_background, list_objects, pod_ids, pod_names, printed_blocks, run,
     voter_pods, wait_until,
 )
+from voters import count_ready_voters, keeping_quorum, list_voter_annotations, take_voter_down
 
 HANDBOOK = (HERE.parents[2] / "services/docs/operate/kubernetes/gitops.md").read_text()
 PROXY = "http://localhost:8000"
@@ -66,6 +67,23 @@ def test_gitops_repair():
 
     with chatting("GitOps: repair of a lost quorum"):
         assert len(voter_pods()) == 3
+
+
+def test_gitops_quorum():
+    """A sync that would restart the voters while one is down ends at its first hook. The repair passes."""
+    change = "--set presence.podAnnotations.change=sync"
+    with keeping_quorum():
+        take_voter_down(0)
+        with pytest.raises(AssertionError, match="only 2 of 3 are ready"):
+            start_sync(change)
+
+        start_sync(f"{change},presence.repair=true")
+        run(f"{KUBECTL} delete pod frontdesk-presence-0")
+        wait_until("the voter is back", lambda: count_ready_voters() == 3)
+        assert list_voter_annotations("change") == ["sync", None, None]
+
+        sync()
+        assert list_voter_annotations("change") == [None] * 3
 
 
 def count_rejections(client, body, requests):

@@ -11,5 +11,6 @@
 {{- $on := "pre-install,pre-upgrade,pre-rollback" }}
 # The new image checks the new settings before anything changes.
 {{ include "frontdesk.hook" (dict "root" $ "name" "check" "component" "check" "is" (dict "frontdesk/peers" "none") "on" $on "weight" -1 "early" true
-  "priority" (dig "spec" "template" "spec" "priorityClassName" "" $voters) "args" (list "cluster" "check") "env" $env) }}
+  "priority" (dig "spec" "template" "spec" "priorityClassName" "" $voters) "args" (list "cluster" "check") "env" $env
+  "annotations" (dict "frontdesk/voter-rollout" (include "frontdesk.voterRollout" .))) }}
 {{- end }}

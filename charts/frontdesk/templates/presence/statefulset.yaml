@@ -13,6 +13,8 @@ metadata:
     frontdesk/voters: {{ int .Values.presence.replicas | quote }}
     # And nobody ever changes who founded the group.
     frontdesk/founders: {{ int .Values.presence.initialVoters | quote }}
+    # The next upgrade compares this with its own, to see whether it restarts the voters.
+    frontdesk/voter-rollout: {{ include "frontdesk.voterRollout" . | quote }}
     {{- include "frontdesk.workloadAnnotations" $process | nindent 4 }}
 spec:
   replicas: {{ int .Values.presence.replicas }}
@@ -23,11 +25,16 @@ spec:
   podManagementPolicy: Parallel
   minReadySeconds: {{ int .Values.rollout.minReadySeconds }}
   updateStrategy:
+    {{- if .Values.presence.repair }}
+    # A voter gets the new values only when somebody deletes its pod.
+    type: OnDelete
+    {{- else }}
     # One at a time, as maxUnavailable is 1 where nothing is said (older API servers drop
     # the field), and the next one only when this one has its leader again.
     type: RollingUpdate
     rollingUpdate:
       partition: 0
+    {{- end }}
   # A voter's log is its vote: it is never deleted along with a pod or by a scale-down.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
@@ -36,13 +43,7 @@ spec:
     matchLabels:
       {{- include "frontdesk.selector" $role | nindent 6 }}
   template:
-    metadata:
-      {{- include "frontdesk.podMetadata" $process | nindent 6 }}
-    spec:
-      {{- include "frontdesk.podBase" $process | nindent 6 }}
-      {{- include "frontdesk.containers" $process | nindent 6 }}
-      volumes:
-        {{- include "frontdesk.volumes" $process | nindent 8 }}
+    {{- include "frontdesk.voterPod" . | nindent 4 }}
   volumeClaimTemplates:
     - metadata:
         name: data

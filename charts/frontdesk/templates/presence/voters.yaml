@@ -24,7 +24,8 @@ sync: also before the first, and before one that must bring back a leader.
 # New pods add themselves. This waits for them, and repairs what an interrupted change has left.
 {{ include "frontdesk.hook" (merge (dict "name" "voters-join" "on" "post-upgrade,post-rollback" "priority" $priority "args" $command) $hook) }}
 {{- end }}
-{{- if .Values.hooks.activateFormat }}
+{{- /* A repair leaves old voters running, so the hook would wait in vain. */}}
+{{- if and .Values.hooks.activateFormat (not .Values.presence.repair) }}
 ---
 # Waits until no old process is left, and turns the new data format on.
 {{ include "frontdesk.hook" (dict "root" $ "component" "voters" "is" (dict "frontdesk/peers" "ask") "name" "format" "on" "post-upgrade" "weight" 1

@@ -82,7 +82,8 @@ for image in pause postgres redis; do python3 node/image.py $image | ctr images 
 redis=$(ctr images list --quiet | grep /redis:)
 ctr images import --base-name "${redis%/*}/frontdesk" "$repository/target/image.oci.tar" >/dev/null
 wait_for kubectl get --raw /readyz
-start kube-controller-manager --kubeconfig=admin.conf --leader-elect=false --secure-port=0 \
+# Each controller has an account of its own, as in real clusters. The chart's policies rely on that.
+start kube-controller-manager --kubeconfig=admin.conf --leader-elect=false --secure-port=0 --use-service-account-credentials \
   --service-account-private-key-file=accounts.key --root-ca-file=ca.crt \
   --flex-volume-plugin-dir=/var/lib/plugins --node-monitor-grace-period=5m
 start kube-scheduler --kubeconfig=admin.conf --leader-elect=false --secure-port=0
@@ -92,7 +93,7 @@ start kube-proxy --config=node/proxy.yaml
 start coredns -conf node/Corefile
 start python3 node/policies.py /var/lib 10.200.0.1 10.244.0.0/24
 # These volumes stand in for a provisioner.
-for volume in {1..9}-ReadWriteOnce{,Pod}; do
+for volume in {1..24}-ReadWriteOnce{,Pod}; do
   mkdir -p "volumes/${volume,,}"
   sed "s/NAME/${volume,,}/; s/MODE/${volume#*-}/" node/volume.yaml
 done | kubectl create -f node/storage-class.yaml -f - >/dev/null
