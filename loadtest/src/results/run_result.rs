@@ -79,10 +79,8 @@ pub struct RunResult {
     /// The scenario's thresholds with the measured values.
     pub thresholds: Vec<ThresholdResult>,
     /// The threshold that ended the run early, with its value at that time.
-    #[serde(default)]
     pub aborted_by: Option<ThresholdResult>,
     /// One for each metrics page of the server, the busiest first.
-    #[serde(default)]
     pub processes: Vec<ProcessCpuUsage>,
 }
 
@@ -105,7 +103,6 @@ pub struct ScenarioInfo {
     /// Determines the random schedule.
     pub seed: u64,
     pub model: LoadModel,
-    #[serde(default)]
     pub purpose: RunPurpose,
 }
 
