@@ -111,3 +111,24 @@ async fn own_export_doubles_no_message() {
     assert_eq!(page["records"][0]["conversation"]["messages"][1]["text"], "New");
     assert_eq!(again["results"][0]["outcome"], "IMPORT_OUTCOME_EXISTS");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn export_names_its_format_and_a_newer_one_is_rejected() {
+    let server = TestServer::start().await;
+    let folder = export_site(&server);
+    let description = folder.join("export.json");
+    let format = frontdesk_core::format::DataFormat::NEWEST.0;
+    assert_eq!(
+        fs::read_to_string(&description).unwrap().trim(),
+        json!({ "format": format }).to_string()
+    );
+
+    fs::write(description, json!({ "format": format + 1 }).to_string()).unwrap();
+    let import = ["import", "-f", folder.to_str().unwrap()];
+    let of_command = server.try_ctl(&server.supervisor_account(), &import).unwrap_err();
+    let request = json!({ "format": format + 1 });
+    let of_server = server.supervisor().await.call_over_http("ImportRecords", request).await;
+
+    assert!(of_command.contains("update Frontdesk"), "{of_command}");
+    assert!(of_server.body_text().contains("update Frontdesk"), "{}", of_server.body_text());
+}

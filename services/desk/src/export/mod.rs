@@ -43,7 +43,7 @@ async fn export_records(
         _ => audit_once_an_hour(&call, &kind).await?,
     }
 
-    match request.kind() {
+    let page = match request.kind() {
         RecordKind::Companies => directory::export_companies(&call, token).await,
         RecordKind::Customers => directory::export_customers(&call, token).await,
         RecordKind::CannedReplies => knowledge::export_canned_replies(&call).await,
@@ -57,5 +57,6 @@ async fn export_records(
             Ok(ExportRecordsResponse { left_out, ..page })
         }
         RecordKind::Unspecified => Err(ApiError::invalid_field("kind", "is missing").into()),
-    }
+    }?;
+    Ok(ExportRecordsResponse { format: frontdesk_rpc::active_format().0, ..page })
 }

@@ -7,7 +7,11 @@ use serde_json::{Value, json};
 
 async fn import(api: &TestApi, kind: &str, record: &Value) -> v1::ImportResult {
     let records = vec![serde_json::from_value(json!({ kind: record })).unwrap()];
-    api.call(v1::ImportRecordsRequest { records }).await.unwrap().results.remove(0)
+    api.call(v1::ImportRecordsRequest { records, ..Default::default() })
+        .await
+        .unwrap()
+        .results
+        .remove(0)
 }
 
 async fn export(api: &TestApi, kind: RecordKind) -> Vec<Value> {

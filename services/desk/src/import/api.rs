@@ -7,6 +7,7 @@ use crate::api::{ApiCall, CallTo, FeatureHandlers};
 use crate::error::DeskError;
 use bytes::Bytes;
 use frontdesk_core::conversation::{MAX_IMPORTED_MESSAGES, MAX_IMPORTS_PER_REQUEST};
+use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AttachmentId, AuditId, ConversationId, SiteId};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1::{self, import_record::Record};
@@ -25,8 +26,12 @@ pub(super) fn add_handlers(handlers: &mut FeatureHandlers<ImportTargets>) {
 
 async fn import_records(
     call: CallTo<ImportTargets>,
-    v1::ImportRecordsRequest { records }: v1::ImportRecordsRequest,
+    v1::ImportRecordsRequest { records, format }: v1::ImportRecordsRequest,
 ) -> Result<v1::ImportRecordsResponse, DeskError> {
+    let format = DataFormat(format);
+    format.check_is_known().map_err(|error| ApiError::InvalidState(error.to_string()))?;
+    frontdesk_rpc::check_format_is_active(format)?;
+
     let messages: usize = records.iter().map(count_messages).sum();
     if records.len() > MAX_IMPORTS_PER_REQUEST || messages > MAX_IMPORTED_MESSAGES {
         return Err(DeskError::Invalid("more than 100 records or 5,000 messages".into()));

@@ -3,10 +3,13 @@
 use super::ApiClient;
 use super::customers::{check_file_id, file_error_for_path};
 use super::error::CtlError;
-use super::import::{FILES_FOLDER, RECORDS_FILE, call_patiently};
+use super::import::{
+    DESCRIPTION_FILE, ExportDescription, FILES_FOLDER, RECORDS_FILE, call_patiently,
+};
 use super::output::print_answer;
 use crate::cli::OutputFormat;
 use crate::plural::format_count;
+use frontdesk_core::format::DataFormat;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{
     ExportFileRequest, ExportRecordsRequest, GetConfigurationRequest, ImportRecord, RecordKind,
@@ -50,6 +53,8 @@ struct FolderExport<'a> {
     lines: Vec<LinePlace>,
     /// The lines of `LEFT_OUT_FILE`.
     left_out: Vec<String>,
+    /// The newest format of any page.
+    format: DataFormat,
     progress: ProgressBar,
     counts: ExportCounts,
 }
@@ -75,13 +80,16 @@ pub(super) async fn export_site(
         unsorted,
         lines: Vec::new(),
         left_out: Vec::new(),
+        format: DataFormat::FIRST,
         progress,
         counts: ExportCounts::default(),
     };
     for kind in KINDS {
         export.write_records(kind).await?;
     }
+    let description = serde_json::to_string(&ExportDescription { format: export.format })?;
     fs::write(folder.join(LEFT_OUT_FILE), export.left_out.join("\n") + "\n")
+        .and_then(|()| fs::write(folder.join(DESCRIPTION_FILE), description + "\n"))
         .and_then(|()| export.write_sorted_lines())
         .map_err(file_error_for_path(folder))?;
 
@@ -100,6 +108,7 @@ impl FolderExport<'_> {
         loop {
             let request = ExportRecordsRequest { kind: kind.into(), page_token };
             let page = call_patiently(self.api, request).await?;
+            self.format = self.format.max(DataFormat(page.format));
             self.left_out.extend(page.left_out);
             for record in &page.records {
                 self.write_line(record).map_err(file_error_for_path(self.folder))?;

@@ -6,6 +6,7 @@ use super::error::CtlError;
 use super::output::print_answer;
 use crate::cli::OutputFormat;
 use frontdesk_core::conversation::MAX_IMPORTS_PER_REQUEST;
+use frontdesk_core::format::DataFormat;
 use frontdesk_desk_rpc::api_methods::api_methods;
 use frontdesk_proto::client_errors::grpc_retry_delay;
 use frontdesk_proto::method::UnaryRequest;
@@ -15,7 +16,7 @@ use frontdesk_proto::v1::{
 };
 use indicatif::{ProgressBar, ProgressStyle};
 use prost_reflect::DynamicMessage;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::io::{self, BufRead as _, BufReader};
 use std::num::NonZeroU32;
 use std::path::Path;
@@ -24,6 +25,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use tonic::{Code, Status};
 
 pub(super) const RECORDS_FILE: &str = "records.jsonl";
+pub(super) const DESCRIPTION_FILE: &str = "export.json";
 pub(super) const FILES_FOLDER: &str = "files/";
 
 const PART_BYTES: usize = 2 * 1024 * 1024;
@@ -31,6 +33,12 @@ const PART_BYTES: usize = 2 * 1024 * 1024;
 const MESSAGES_PER_CALL: usize = 200;
 const RETRY_PATIENCE: Duration = Duration::from_secs(60);
 const PROGRESS_TEMPLATE: &str = "{wide_bar} {percent}%, {eta} left";
+
+/// The content of `DESCRIPTION_FILE`.
+#[derive(Serialize, Deserialize)]
+pub(super) struct ExportDescription {
+    pub(super) format: DataFormat,
+}
 
 /// A record with the number of its line.
 type NumberedLine = (usize, ImportRecord);
@@ -49,6 +57,7 @@ struct ImportCounts {
 struct FileImport<'a> {
     api: &'a ApiClient,
     path: &'a Path,
+    format: DataFormat,
     rate: NonZeroU32,
     next_call_at: Instant,
     progress: ProgressBar,
@@ -67,6 +76,7 @@ pub(super) async fn import_file(
     }
     let records = if path.is_dir() { path.join(RECORDS_FILE) } else { path.to_owned() };
     let path = records.as_path();
+    let format = read_export_format(path)?;
 
     let unreadable = |source| CtlError::File { file: path.display().to_string(), source };
     let file = std::fs::File::open(path).map_err(unreadable)?;
@@ -78,7 +88,7 @@ pub(super) async fn import_file(
     let next_call_at = Instant::now();
     let counts = ImportCounts::default();
     let mut import =
-        FileImport { api, path, rate, next_call_at, progress, counts, batch: Vec::new() };
+        FileImport { api, path, format, rate, next_call_at, progress, counts, batch: Vec::new() };
     for (number, line) in (1..).zip(lines) {
         let line = line.map_err(unreadable)?;
         match parse_line(&line) {
@@ -105,6 +115,21 @@ pub(super) async fn import_file(
         0 => Ok(()),
         _ => Err(CtlError::Usage("correct the rejected lines, and run the command again".into())),
     }
+}
+
+/// Exports of version 0.1, and files that people write themselves, have no description.
+fn read_export_format(records: &Path) -> Result<DataFormat, CtlError> {
+    let path = records.with_file_name(DESCRIPTION_FILE);
+    if !records.ends_with(RECORDS_FILE) || !path.exists() {
+        return Ok(DataFormat::FIRST);
+    }
+
+    let unusable = |source| CtlError::File { file: path.display().to_string(), source };
+    let content = std::fs::read(&path).map_err(unusable)?;
+    let ExportDescription { format } =
+        serde_json::from_slice(&content).map_err(|error| unusable(error.into()))?;
+    format.check_is_known().map_err(|error| unusable(io::Error::other(error)))?;
+    Ok(format)
 }
 
 /// The generated type would ignore a misspelt field, and publish a note as a reply.
@@ -215,7 +240,8 @@ impl FileImport<'_> {
         sleep_until(self.next_call_at).await;
         self.next_call_at = Instant::now();
         let records = lines.iter().map(|(_, line)| line.clone()).collect();
-        let answer = call_patiently(self.api, ImportRecordsRequest { records }).await?;
+        let request = ImportRecordsRequest { records, format: self.format.0 };
+        let answer = call_patiently(self.api, request).await?;
 
         for ((number, _), result) in lines.iter().zip(answer.results) {
             self.counts.messages += result.messages;

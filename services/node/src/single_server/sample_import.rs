@@ -11,8 +11,13 @@ use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{ImportRecord, ImportRecordsRequest, ImportedConversation, Outcome};
 use frontdesk_rpc::ApiError;
+use frontdesk_wiring::retry_during_start;
+use std::time::Duration;
 
 pub(super) const DAY_SECONDS: i64 = 86_400;
+/// A missed deadline would drop the work that is done, and on a busy machine the next attempt would
+/// be no faster.
+const CALL_DEADLINE: Duration = Duration::from_secs(60 * 60);
 
 pub(super) fn set_sample_outcome(sample: &mut ImportedConversation) {
     let has_reply = sample.messages.iter().any(|message| message.agent.is_some() && !message.note);
@@ -54,16 +59,18 @@ pub(super) async fn call_desk<R: UnaryRequest>(
         author,
         audit_action: method.and_then(|method| method.audit_action.clone()),
         random_bytes: rand::random(),
-        timeout: std::time::Duration::from_secs(30),
+        timeout: CALL_DEADLINE,
     };
     let desk = &server.gateway_deps.desk_api;
-    let answer = desk.answer_forwarded_call(call).await?.into_result()?;
+    let answer =
+        retry_during_start(|| desk.answer_forwarded_call(call.clone())).await?.into_result()?;
     Ok(prost::Message::decode(answer.as_slice()).map_err(|e| ApiError::Internal(e.to_string()))?)
 }
 
 pub(super) fn build_import_request(conversations: &[ImportedConversation]) -> ImportRecordsRequest {
     let records = conversations.iter().cloned().map(Record::Conversation);
     ImportRecordsRequest {
+        format: frontdesk_core::format::DataFormat::FIRST.0,
         records: records.map(|one| ImportRecord { record: Some(one) }).collect(),
     }
 }

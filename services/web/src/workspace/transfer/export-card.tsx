@@ -21,10 +21,12 @@ async function collectEntries(store: StaffStore, report: (progress: ExportProgre
   const lines: Blob[] = [];
   const omissions: string[] = [];
   let recordCount = 0;
+  let format = 1;
 
   for (const kind of KINDS) {
     for await (const page of exportPages(store, `RECORD_KIND_${kind}`)) {
       const { records = [], fileIds = {}, leftOut = [] } = page;
+      format = Math.max(format, page.format ?? 1);
       omissions.push(...leftOut);
       lines.push(new Blob(records.map((record) => `${JSON.stringify(record)}\n`)));
       for (const [path, id] of Object.entries(fileIds)) {
@@ -38,6 +40,7 @@ async function collectEntries(store: StaffStore, report: (progress: ExportProgre
   }
 
   files.set("site.yaml", new Blob([yaml])).set("records.jsonl", new Blob(lines));
+  files.set("export.json", new Blob([`${JSON.stringify({ format })}\n`]));
   files.set("left-out.txt", new Blob(omissions.map((line) => `${line}\n`)));
   return [...files].map(([name, input]) => ({ name, input }));
 }
