@@ -75,6 +75,20 @@ fetch_otelcol() {
   CGO_ENABLED=0 GOTOOLCHAIN=auto go run "$module/cmd/builder@$version" --config manifest.yaml
 }
 
+# The last release, built from its commit with its own scripts: the binary `frontdesk`, and the checkout
+# with its pages and client packages.
+fetch_previous() {
+  local commit=d986733e339371c5f166cc9b0b6507f78ac99240
+  git -C "$repository" cat-file -e $commit || git -C "$repository" fetch --quiet --depth 1 origin $commit
+  git -C "$repository" archive $commit | tar -x
+  make --no-print-directory pages
+  tests/tools/python-client.sh
+  # With a test among its targets, Cargo can reuse the dependencies of this checkout.
+  CARGO_INCREMENTAL=0 RUSTC_WORKSPACE_WRAPPER='' tests/tools/cargo-build.sh dev --bin frontdesk --test tidy
+  mv target/debug/frontdesk .
+  rm -rf target/debug
+}
+
 fetch_release() {
   from_conda_forge "$PWD/conda" actionlint=1.7 crane=0.21 kubernetes-helm=4.2 runc=1.4 shellcheck=0.11 syft=1.44
   ln -s conda/bin bin
