@@ -11,6 +11,7 @@ mod collector_client;
 mod ctl;
 mod demo_accounts;
 mod desk_schemas;
+mod disk_loss;
 mod doctor;
 mod format_check;
 mod gateway_attachments;
@@ -42,7 +43,7 @@ mod sites;
 use clap::Parser as _;
 use cli::{FrontdeskCli, FrontdeskCommand, LocalClusterCommand, RoleProcessArgs};
 use process_role::ProcessRole;
-use single_server::{SingleServerError, dev, serve};
+use single_server::{dev, serve};
 use std::io::Write as _;
 use std::process::ExitCode;
 
@@ -83,7 +84,7 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
             Err(error) => print_error_and_return_code("settings", &error, EXIT_USAGE),
             Ok(settings) => match serve::run_serve(settings, &args).await {
                 // With any other code, systemd would start the server again and again.
-                Err(error @ SingleServerError::TooOld(_)) => {
+                Err(error) if error.needs_an_operator() => {
                     print_error_and_return_code("serve", &error, EXIT_USAGE)
                 }
                 result => result_to_exit_code("serve", result),

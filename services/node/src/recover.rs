@@ -2,6 +2,7 @@
 //! works on the database itself, so it needs no account, and the server may keep running.
 
 use crate::cli::{RecoverCommand, SettingsArgs};
+use crate::clock::now;
 use crate::desk_schemas::all_desk_schemas;
 use crate::keys::encryption::reset_token_key_copy;
 use crate::operator_identity::current_operator;
@@ -10,7 +11,7 @@ use crate::server_mode::ServerMode;
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings};
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk::{DeskError, StandaloneDesk, reset_unreadable_webhook_secrets};
-use frontdesk_desk_store::desk::{DeskDatabase, DeskStoreError, KeyRotationError};
+use frontdesk_desk_store::desk::{DeskDatabase, DeskStoreError, KeyHolder, KeyRotationError};
 use frontdesk_desk_store::sqlite::find_outdated_state;
 use frontdesk_store::postgres::PostgresOpenError;
 use frontdesk_store::sqlite::{DataFolder, SqliteOpenError};
@@ -34,10 +35,15 @@ pub(crate) enum RecoverError {
     #[error(transparent)]
     Io(#[from] std::io::Error),
     #[error(
-        "a process has used another encryption key in its last minute, so nothing was reset: \
-         run this command with the server's settings, or restart the server first"
+        "these settings lack the encryption key that the database needs, so nothing was reset: run \
+         this command with the server's settings or, if the key is lost, add --key-is-lost"
     )]
-    KeyNotInUse,
+    KeyNotDeclaredLost,
+    #[error(
+        "{0} has used another encryption key in the last minute, so nothing was reset: run this \
+         command with its settings, or stop it first"
+    )]
+    KeyInUse(String),
     #[error("the data is of an older version: start the server, which backs it up and upgrades it")]
     NotUpgraded,
     #[error("several sites have an account with this address: choose one with --site")]
@@ -46,7 +52,9 @@ pub(crate) enum RecoverError {
 
 pub(crate) async fn run_recover(command: RecoverCommand) -> Result<(), RecoverError> {
     match command {
-        RecoverCommand::Secrets(settings) => recover_secrets(&load_settings(&settings)?).await,
+        RecoverCommand::Secrets { key_is_lost, settings } => {
+            recover_secrets(&load_settings(&settings)?, key_is_lost).await
+        }
         RecoverCommand::Account { email, site, password, settings } => {
             recover_account(&load_settings(&settings)?, &email, site, password).await
         }
@@ -81,22 +89,41 @@ pub(crate) async fn open_desk_database(
     })
 }
 
-async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverError> {
+async fn recover_secrets(
+    settings: &FrontdeskSettings,
+    key_is_lost: bool,
+) -> Result<(), RecoverError> {
     reject_root_in_foreign_folder(&settings.data)?;
     let database = open_desk_database(settings).await?;
-    let secret = settings.encryption.find_secret(&settings.data)?;
-    let secret = secret.ok_or(RecoverError::KeyNotInUse)?;
-    let database = database.with_encryption_secret(&secret);
-    database.load_encryption_keys(&secret, crate::clock::now()).await?;
+    let found = settings.encryption.find_secret(&settings.data)?.unwrap_or_default();
+    let database = database.with_encryption_secret(&found);
 
-    // With any other keys, this command would remove secrets that a process can read.
+    // A shell may just lack the variable with the server's key, so a missing key is no decision.
+    if !database.has_active_key().await? {
+        if let Some(process) = find_process_with_active_key(settings, &database).await? {
+            return Err(RecoverError::KeyInUse(process));
+        }
+        if !key_is_lost {
+            return Err(RecoverError::KeyNotDeclaredLost);
+        }
+    }
+
+    let secret = if settings.is_cluster() {
+        settings.encryption.required_secret()?
+    } else {
+        settings.encryption.find_or_create_secret(&settings.data)?
+    };
+    let database = database.with_encryption_secret(&secret);
+    database.load_encryption_keys(&secret, now()).await?;
     let own = database.held_keys();
-    let holders = database.list_key_holders().await?;
     if !own.usable.contains(&own.in_use) {
         return Err(KeyRotationError::UnusableKey(own.in_use).into());
     }
-    if holders.is_empty() || holders.iter().any(|holder| holder.keys != own) {
-        return Err(RecoverError::KeyNotInUse);
+
+    // With any other keys, this command would remove secrets that a process can read.
+    let mut holders = list_running_holders(settings, &database).await?.into_iter();
+    if let Some(other) = holders.find(|holder| holder.keys != own) {
+        return Err(RecoverError::KeyInUse(other.process));
     }
 
     let desk = StandaloneDesk::new(database.clone(), &settings.desk).await?;
@@ -122,9 +149,31 @@ async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverErro
         println!("If you restored a backup without its key, also replace the identity secrets.");
     }
     database.activate_encryption_key(&own.in_use).await?;
-    println!("All other secrets are readable. The server needs no restart.");
+    println!("All other secrets are readable. Start Frontdesk, unless it runs.");
     println!("Earlier backups need the old key. Save the new key, and make a backup now.");
     Ok(())
+}
+
+async fn find_process_with_active_key(
+    settings: &FrontdeskSettings,
+    database: &DeskDatabase,
+) -> Result<Option<String>, RecoverError> {
+    let active = database.find_active_key_id().await?.unwrap_or_default();
+    let mut holders = list_running_holders(settings, database).await?.into_iter();
+    Ok(holders.find(|holder| holder.keys.usable.contains(&active)).map(|holder| holder.process))
+}
+
+async fn list_running_holders(
+    settings: &FrontdeskSettings,
+    database: &DeskDatabase,
+) -> Result<Vec<KeyHolder>, RecoverError> {
+    let mut holders = database.list_key_holders().await?;
+    if settings.is_cluster() {
+        holders.retain(|holder| holder.is_running(now()));
+    } else if !DataFolder::is_locked(&settings.data) {
+        holders.clear();
+    }
+    Ok(holders)
 }
 
 async fn recover_account(

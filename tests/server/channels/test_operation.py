@@ -118,21 +118,23 @@ def test_restored_backup_keeps_secrets_senders_and_waiting_answers(tmp_path):
 
 
 @pytest.mark.parametrize("is_found", [True, False])
-def test_messages_wait_while_the_encryption_key_is_lost(tmp_path, is_found):
+def test_messages_wait_after_the_encryption_key_is_given_up(tmp_path, is_found):
     with Frontdesk(tmp_path) as server, Channel(server, Generic) as channel:
         customer, key = channel.new_customer(), tmp_path / "data/encryption-key"
+        server.process.kill()
+        server.process.wait()
         lost = key.rename(tmp_path / "lost")
+        assert re.search("FAIL +encryption key", run_on_data(server, "doctor"))
+        assert channel.name in run_on_data(server, "recover", "secrets", "--key-is-lost")
         server.restart()
         request = channel.platform.build_request(Incoming(customer.sender, "Meanwhile"))
         assert channel.post(request).status == 503
         customer.wait_for_delivery(seq := customer.reply("Patience"), "delayed")
         assert "enter them again" in channel.state()["error"]
-        assert re.search("FAIL +encryption key", run_on_data(server, "doctor"))
         if is_found:
-            lost.rename(key)
+            key.write_text(key.read_text() + lost.read_text())
             server.restart()
         else:
-            assert channel.name in run_on_data(server, "recover", "secrets")
             channel.save()
         customer.wait_for_delivery(seq, "sent")
         channel.deliver(request)

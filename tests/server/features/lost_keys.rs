@@ -1,5 +1,6 @@
 //! Tests that backups reveal no secret, and that an operator recovers from lost keys.
 
+use super::lost_data::rejection_of_start;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use frontdesk_client::Transport;
 use frontdesk_tests::process::expect_success;
@@ -31,10 +32,8 @@ async fn backup_contains_no_key_and_no_secret() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn lost_key_spares_conversations_and_can_be_put_back_or_given_up() {
-    let options = ServerOptions::default()
-        .expect_log_event("encryption.wrong_key")
-        .expect_log_event("encryption.key_file_damaged");
+async fn lost_key_prevents_the_start_until_it_is_put_back_or_given_up() {
+    let options = ServerOptions::default().expect_log_event("encryption.key_file_damaged");
     let mut server = options.start_server().await;
     let receiver = WebhookReceiver::start(Duration::ZERO).await;
     let fields = format!("url: '{}', only_from_rules: true", receiver.url());
@@ -46,29 +45,35 @@ async fn lost_key_spares_conversations_and_can_be_put_back_or_given_up() {
     let key_file = server.data_folder().join("encryption-key");
     let key = fs::read(&key_file).unwrap();
 
-    fs::remove_file(&key_file).unwrap();
-    server.kill_and_restart().await;
-    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
-    visitor.start_conversation("Still there?").await;
-    assert!(server.doctor_line("encryption key").starts_with("FAIL"));
-    assert!(server.process().recent_output().contains("frontdesk recover secrets"));
-    assert!(test_webhook(&server, "crm").unwrap_err().contains("frontdesk recover secrets"));
-    server.apply_document("title: A change keeps the unreadable secret");
+    let give_up_key = ["recover", "secrets", "--key-is-lost"];
 
+    fs::remove_file(&key_file).unwrap();
+    assert!(!server.run_on_data(&give_up_key).status.success(), "the server still has the key");
     server.kill();
+    let other_key = "0".repeat(64);
+    for content in [None, Some(other_key.as_str()), Some("damaged")] {
+        if let Some(content) = content {
+            fs::write(&key_file, content).unwrap();
+        }
+        assert!(rejection_of_start(server.data_folder(), &[]).contains("--key-is-lost"));
+        assert!(server.doctor_line("encryption key").starts_with("FAIL"));
+        assert!(!server.run_on_data(&give_up_key[..2]).status.success());
+        assert_eq!(fs::read_to_string(&key_file).ok().as_deref(), content);
+    }
+
     fs::write(&key_file, key).unwrap();
-    let with_other_key_than_server = server.run_on_data(&["recover", "secrets"]);
-    assert!(!with_other_key_than_server.status.success());
     server.start_again().await;
     test_webhook(&server, "crm").unwrap();
     assert!(receiver.requests()[0].is_signed_with(&secret));
 
     server.kill();
     fs::write(&key_file, "damaged").unwrap();
-    assert!(server.doctor_line("encryption key").starts_with("FAIL"));
+    assert!(expect_success(server.run_on_data(&give_up_key)).contains("webhook crm"));
     server.start_again().await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
+    visitor.start_conversation("Still there?").await;
     add_webhook(&server, "readable", &fields);
-    assert!(expect_success(server.run_on_data(&["recover", "secrets"])).contains("webhook crm"));
+    assert!(!expect_success(server.run_on_data(&give_up_key)).contains("webhook readable"));
     assert!(server.doctor_line("encryption key").starts_with("ok"));
     assert!(test_webhook(&server, "crm").unwrap_err().contains("has no secret"));
     test_webhook(&server, "readable").unwrap();
@@ -77,8 +82,7 @@ async fn lost_key_spares_conversations_and_can_be_put_back_or_given_up() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn operator_removes_a_lost_or_unreadable_two_factor() {
-    let options = ServerOptions::default().expect_log_event("encryption.wrong_key");
-    let mut server = options.start_server().await;
+    let mut server = TestServer::start().await;
     let mut agent = server.agent_account(0);
     let administrator = server.supervisor_account();
     for account in [&agent, &administrator] {
@@ -95,11 +99,13 @@ async fn operator_removes_a_lost_or_unreadable_two_factor() {
     agent.password = printed.split_whitespace().last().map(str::to_owned);
     server.sign_in(&agent).await;
 
-    let recover_secrets =
-        |server: &TestServer| expect_success(server.run_on_data(&["recover", "secrets"]));
+    let recover_secrets = |server: &TestServer| {
+        expect_success(server.run_on_data(&["recover", "secrets", "--key-is-lost"]))
+    };
     assert!(!recover_secrets(&server).contains(&administrator.email));
     fs::remove_file(server.data_folder().join("encryption-key")).unwrap();
-    server.kill_and_restart().await;
+    server.kill();
     assert!(recover_secrets(&server).contains(&administrator.email));
+    server.start_again().await;
     assert_eq!(server.run_ctl(&["audit"]).matches("reset_two_factor").count(), 2);
 }

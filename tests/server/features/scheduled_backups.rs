@@ -1,5 +1,6 @@
 //! Tests scheduled backups to a folder and to a bucket.
 
+use super::lost_data::rejection_of_start;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::s3::BackupBucket;
 use frontdesk_desk_store::s3::test_server::TestS3Server;
@@ -8,29 +9,32 @@ use frontdesk_proto::v1::GetHealthRequest;
 use frontdesk_tests::binary_paths::frontdesk_command;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::process::expect_success;
-use frontdesk_tests::server::ServerOptions;
+use frontdesk_tests::server::{ServerOptions, TestServer};
 use std::fs;
 
 const LAST_BACKUP_METRIC: &str = "frontdesk_backup_last_success_timestamp_seconds";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn schedule_survives_restart_and_removes_only_its_own_old_backups() {
-    let data = tempfile::tempdir().unwrap();
-    let folder = data.path().join("backups");
+    // Only an installation that has its data starts beside earlier backups.
+    let mut installed = TestServer::start().await;
+    installed.terminate();
+    let data = installed.data_folder();
+    let folder = data.join("backups");
     let day = |n| format!("frontdesk-2020-01-0{n}T00-00-00Z");
     for name in ["by-hand".into(), day(1), day(2), day(3) + ".partial"] {
         fs::create_dir_all(folder.join(&name)).unwrap();
         fs::write(folder.join(name).join("manifest.json"), "").unwrap();
     }
     fs::create_dir(folder.join(day(4))).unwrap();
-    let options =
-        ServerOptions::default().with_data_folder(data.path()).with_setting("backup.keep", 2);
+    let options = ServerOptions::default().with_data_folder(data).with_setting("backup.keep", 2);
     let mut server = options.with_setting("backup.folder", folder.display()).start_server().await;
     let line = server.wait_for_backup_verdict("ok").await;
     expect_success(server.run_on_data(&["doctor"]));
 
     server.kill_and_restart().await;
-    let status = server.supervisor().await.call(GetHealthRequest {}).await.entries.remove(0);
+    let token = server.sign_in(&installed.supervisor_account()).await.token;
+    let status = server.caller(&token).call(GetHealthRequest {}).await.entries.remove(0);
     assert_eq!([status.kind, status.state], ["backup", "working"]);
     assert!(status.last_success_at.is_some());
     wait_until("the metrics show the backup from before the restart", || async {
@@ -51,7 +55,11 @@ async fn backup_reaches_the_bucket_after_an_outage_and_is_restored() {
     let mut store = TestS3Server::start().unwrap();
     let s3 = store.settings("shop/backups");
     let s3_setting = serde_json::to_string(&s3).unwrap().replace("\":", "\"=");
+    // A new installation would not start without a look into the bucket.
+    let mut installed = TestServer::start().await;
+    installed.terminate();
     let options = ServerOptions::default()
+        .with_data_folder(installed.data_folder())
         .with_setting("backup.s3", &s3_setting)
         .with_setting("backup.keep", 1);
     store.kill_server();
@@ -79,7 +87,10 @@ async fn backup_reaches_the_bucket_after_an_outage_and_is_restored() {
     restore.args(["ctl", "restore", name, "--from-bucket", "--data"]).arg(&restored);
     expect_success(restore.env("FRONTDESK_BACKUP__S3", s3_setting).output().unwrap());
     assert!(fs::read(restored.join(file)).unwrap() == two_parts);
-    let options = ServerOptions::default().with_data_folder(&restored);
-    let without_key = options.expect_log_event("encryption.wrong_key").start_server().await;
-    without_key.sign_in(&server.supervisor_account()).await;
+    assert!(rejection_of_start(&restored, &[]).contains("--key-is-lost"));
+    let mut recover = frontdesk_command();
+    recover.args(["recover", "secrets", "--key-is-lost", "--data"]).arg(&restored);
+    expect_success(recover.output().unwrap());
+    let without_key = ServerOptions::default().with_data_folder(&restored).start_server().await;
+    without_key.sign_in(&installed.supervisor_account()).await;
 }

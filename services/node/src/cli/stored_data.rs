@@ -61,7 +61,13 @@ pub(crate) struct RestoreArgs {
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecoverCommand {
     /// Remove the webhook secrets and 2FA secrets that the server's encryption key cannot read.
-    Secrets(SettingsArgs),
+    Secrets {
+        /// Give up the key that the database needs. One machine gets a new key if it has none.
+        #[arg(long)]
+        key_is_lost: bool,
+        #[command(flatten)]
+        settings: SettingsArgs,
+    },
     /// Remove two-factor authentication for an account.
     ///
     /// If the site has no enabled administrator, the account also becomes one.

@@ -1,8 +1,11 @@
-//! Finds the keys that encrypt stored secrets. A lost or wrong key must never prevent a start.
+//! Finds the keys that encrypt stored secrets. A process with a lost or wrong key must not start,
+//! because it would look healthy while its webhooks, channels and 2FA fail.
 
 use super::{TOKEN_KEY_FILE, load_or_create_token_key};
 use frontdesk_desk_rpc::api_keys::encode_hex;
-use frontdesk_desk_store::desk::{DeskDatabase, REVOKED_KEY_MARK};
+use frontdesk_desk_store::desk::{
+    DeskDatabase, DeskStoreError, KeyRotationError, REVOKED_KEY_MARK,
+};
 use frontdesk_desk_store::sqlite::backup::ENCRYPTED_TOKEN_KEY_FILE;
 use frontdesk_rpc::write_file_durably;
 use frontdesk_runtime::WithPath as _;
@@ -16,6 +19,22 @@ use std::{fmt, fs};
 pub(crate) const ENCRYPTION_KEY_FILE: &str = "encryption-key";
 const MIN_SECRET_CHARS: usize = 32;
 const TOKEN_KEY_CONTEXT: &str = "token key";
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum KeyStartError {
+    #[error(
+        "the stored secrets need the encryption key {needed}, and {place} does not have it: put \
+         that key there. If it is lost, run `frontdesk recover secrets --key-is-lost`, which removes \
+         the secrets"
+    )]
+    WrongKey { needed: String, place: String },
+    #[error(transparent)]
+    Store(#[from] DeskStoreError),
+    #[error(transparent)]
+    Rotation(#[from] KeyRotationError),
+    #[error(transparent)]
+    Io(#[from] io::Error),
+}
 
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -68,6 +87,24 @@ impl EncryptionSettings {
         }
         let bytes = read_if_present(&data.join(ENCRYPTION_KEY_FILE))?;
         Ok(bytes.and_then(|bytes| parse_secret(&String::from_utf8_lossy(&bytes))))
+    }
+
+    /// Fails unless the keys that `database` was given can read its secrets. It writes nothing.
+    pub(crate) async fn require_fitting_key(
+        &self,
+        database: &DeskDatabase,
+        data: &Path,
+    ) -> Result<(), KeyStartError> {
+        if database.has_active_key().await? {
+            return Ok(());
+        }
+        let place = match (&self.secret, &self.secret_file) {
+            (Some(_), _) => "encryption.secret".to_owned(),
+            (None, Some(file)) => file.display().to_string(),
+            (None, None) => data.join(ENCRYPTION_KEY_FILE).display().to_string(),
+        };
+        let needed = database.find_active_key_id().await?.unwrap_or_default();
+        Err(KeyStartError::WrongKey { needed, place })
     }
 
     pub(crate) fn find_or_create_secret(&self, data: &Path) -> io::Result<String> {
@@ -141,8 +178,8 @@ pub(crate) fn reset_token_key_copy(data: &Path, database: &DeskDatabase) -> io::
     let is_unreadable = read_if_present(&path)?
         .is_some_and(|copy| database.decrypt_secret(TOKEN_KEY_CONTEXT, &copy).is_err());
     if is_unreadable {
-        let key_file = data.join(TOKEN_KEY_FILE);
-        let key = fs::read(&key_file).with_path(&key_file)?;
+        // A restored folder has only the copy.
+        let key = load_or_create_token_key(data)?;
         write_file_durably(&path, &database.encrypt_secret(TOKEN_KEY_CONTEXT, &key))?;
     }
     Ok(is_unreadable)

@@ -1,6 +1,6 @@
 //! Keeps a running process's encryption keys up to date, and reports which ones it has.
 
-use super::encryption::EncryptionSettings;
+use super::encryption::{EncryptionSettings, KeyStartError};
 use crate::clock::now;
 use frontdesk_desk_store::desk::{
     DeskDatabase, HeldKeys, KEY_REPORT_INTERVAL, KeyRotationError, UnreadableSecret,
@@ -8,7 +8,6 @@ use frontdesk_desk_store::desk::{
 use frontdesk_runtime::Supervisor;
 use frontdesk_telemetry::WorkCause;
 use futures::FutureExt as _;
-use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -29,9 +28,12 @@ pub(crate) struct EncryptionKeyReloader {
 
 impl EncryptionKeyReloader {
     /// Returns when the database can decrypt its secrets.
-    pub(crate) async fn start_reloading(self, tasks: &Supervisor) -> io::Result<()> {
-        self.database.load_encryption_keys(&self.keys, now()).await.map_err(io::Error::other)?;
-        let reported = self.report_keys(None).await.map_err(io::Error::other)?;
+    pub(crate) async fn start_reloading(self, tasks: &Supervisor) -> Result<(), KeyStartError> {
+        self.settings.require_fitting_key(&self.database, &self.data).await?;
+        self.database.load_encryption_keys(&self.keys, now()).await?;
+        // In a new database, another process may just have activated another key.
+        self.settings.require_fitting_key(&self.database, &self.data).await?;
+        let reported = self.report_keys(None).await?;
 
         let stop = tasks.stop_token();
         let reloading = move || {

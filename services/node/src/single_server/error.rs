@@ -1,7 +1,9 @@
 //! The reasons why a single server cannot start or must stop.
 
+use super::earlier_installation::EarlierInstallation;
 use crate::health_listener::AdminTokenTooShort;
 use crate::keys;
+use crate::keys::encryption::KeyStartError;
 use frontdesk_core::ids::InvalidId;
 use frontdesk_desk::DeskError;
 use frontdesk_desk_store::sqlite::backup::BackupError;
@@ -25,6 +27,16 @@ pub(crate) enum SingleServerError {
     UpgradeBackup(#[from] BackupError),
     #[error("{0}, or restore a backup from before the upgrade")]
     TooOld(SqliteOpenError),
+    #[error(transparent)]
+    EarlierInstallation(#[from] EarlierInstallation),
+    #[error(transparent)]
+    EncryptionKey(#[from] KeyStartError),
+    #[error(
+        "journal.db and the folder presence in {0} do not belong together, because one of them was \
+         lost or replaced. To go on with this journal, make a backup with `frontdesk ctl backup`, \
+         and restore it"
+    )]
+    ForeignJournal(PathBuf),
     #[error("cannot start: {0}")]
     Io(#[from] std::io::Error),
     #[error(transparent)]
@@ -47,4 +59,18 @@ pub(crate) enum SingleServerError {
     Announce(#[from] serde_json::Error),
     #[error("{0} has the data of `frontdesk {1}`: choose another folder with --data")]
     FolderOfOtherCommand(PathBuf, &'static str),
+}
+
+impl SingleServerError {
+    /// Whether every further start would fail in the same way.
+    pub(crate) fn needs_an_operator(&self) -> bool {
+        match self {
+            Self::EarlierInstallation(EarlierInstallation::UnreadableTarget(_)) => false,
+            Self::EarlierInstallation(_)
+            | Self::EncryptionKey(KeyStartError::WrongKey { .. })
+            | Self::ForeignJournal(_)
+            | Self::TooOld(_) => true,
+            _ => false,
+        }
+    }
 }

@@ -5,6 +5,7 @@ pub(crate) mod acme;
 mod acme_challenge;
 mod acme_http;
 pub(crate) mod dev;
+mod earlier_installation;
 mod error;
 mod sample_emails;
 mod sample_import;
@@ -17,6 +18,7 @@ mod upgrade_backup;
 
 use crate::certificate_expiry::watch_certificate_expiry;
 use crate::desk_schemas::all_desk_schemas;
+use crate::disk_loss::DiskLossCheck;
 use crate::gateway_attachments::GatewayAttachments;
 use crate::health_listener;
 use crate::health_listener::{AdminToken, DebugPages, GatewayInspectorCell, HealthListenerState};
@@ -37,9 +39,13 @@ use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings};
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::SteadyClock;
 use frontdesk_runtime::supervision::check_tasks_are_running;
+use frontdesk_sessions::SessionsStartError;
+use frontdesk_store::journal::JournalError;
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal};
 use frontdesk_telemetry::traces::ProcessIdentity;
-use frontdesk_wiring::{AllRoles, OneProcessParts, RoleSettings, Wiring, start_all_roles};
+use frontdesk_wiring::{
+    AllRoles, OneProcessError, OneProcessParts, RoleSettings, Wiring, start_all_roles,
+};
 use futures::FutureExt as _;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -97,6 +103,7 @@ impl SingleServer {
             gateway_settings.token_keys.push(keys::build_folder_token_key(&secret));
         }
         let gateway = Gateway::start(gateway_settings, self.gateway_deps.clone()).await?;
+        self.wiring.start_silence_timers();
         watch_certificate_expiry(settings, self.storage.desk_store.clone(), &self.process.tasks);
 
         let state = HealthListenerState {
@@ -161,12 +168,23 @@ async fn open_storage(
     settings: &FrontdeskSettings,
     tasks: &Supervisor,
 ) -> Result<EmbeddedStorage, SingleServerError> {
+    // This comes first, because a restore needs the folder to stay empty.
+    earlier_installation::reject_start_without_its_data(settings).await?;
     create_private_folder(&settings.data)?;
     let folder = DataFolder::lock(&settings.data)?;
     upgrade_backup::back_up_before_upgrade(settings).await?;
-    let secret = settings.encryption.find_or_create_secret(folder.path())?;
-    let desk_store =
-        DeskDatabase::open_sqlite(&folder, &all_desk_schemas())?.with_encryption_secret(&secret);
+    let desk_store = DeskDatabase::open_sqlite(&folder, &all_desk_schemas())?;
+    // `frontdesk recover` needs both databases in the newest format, also if the key is lost.
+    let journal = Arc::new(SqliteJournal::open(&folder)?);
+
+    // Only a database without a key gets a new one.
+    let encryption = &settings.encryption;
+    let found = encryption.find_secret(folder.path())?.unwrap_or_default();
+    encryption
+        .require_fitting_key(&desk_store.clone().with_encryption_secret(&found), folder.path())
+        .await?;
+    let secret = encryption.find_or_create_secret(folder.path())?;
+    let desk_store = desk_store.with_encryption_secret(&secret);
 
     let reloader = EncryptionKeyReloader {
         database: desk_store.clone(),
@@ -178,7 +196,7 @@ async fn open_storage(
     reloader.start_reloading(tasks).await?;
     keys::encryption::sync_token_key_copy(folder.path(), &desk_store)?;
     Ok(EmbeddedStorage {
-        journal: Arc::new(SqliteJournal::open(&folder)?),
+        journal,
         desk_store,
         files: Arc::new(LocalAttachments::open(folder.path().join(ATTACHMENTS_FOLDER))?),
         clock: Arc::default(),
@@ -210,7 +228,13 @@ async fn start_roles(
     };
     let FrontdeskSettings { sessions, queueing, routing, courier, .. } = settings;
     let desk = &settings.complete_desk_settings();
-    Ok(start_all_roles(RoleSettings { sessions, queueing, routing, desk, courier }, parts).await?)
+    match start_all_roles(RoleSettings { sessions, queueing, routing, desk, courier }, parts).await
+    {
+        Err(OneProcessError::Sessions(SessionsStartError::ClaimFailed(JournalError::Fenced {
+            ..
+        }))) => Err(SingleServerError::ForeignJournal(settings.data.clone())),
+        started => Ok(started?),
+    }
 }
 
 fn start_backups(
@@ -227,6 +251,7 @@ fn start_backups(
     };
     let backups = Supervisor::new();
     backups.spawn_job(upgrade_backup::expiry_job(settings.data.clone()));
+    backups.spawn_job(DiskLossCheck::new(settings, storage.desk_store.clone()).into_job());
     backups.spawn_isolated("backup.schedule", schedule);
     backups
 }

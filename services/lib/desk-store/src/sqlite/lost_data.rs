@@ -30,6 +30,11 @@ pub(super) fn require_no_lost_data(data: &Path) -> Result<(), SqliteOpenError> {
     Ok(())
 }
 
+/// Whether a start would create both databases.
+pub fn has_no_database(data: &Path) -> bool {
+    [DESK_FILE_NAME, JOURNAL_FILE_NAME].iter().all(|name| file_size(&data.join(name)) == 0)
+}
+
 /// The answer is no for a missing or empty file. Opening the latter would delete its log.
 fn ask_file(
     path: &Path,

@@ -10,5 +10,6 @@ mod search_index_file;
 mod stopped_folder;
 
 pub use backup::fuzzing::fuzz_manifest;
+pub use lost_data::has_no_database;
 pub use outdated_folder::find_outdated_state;
 pub use stopped_folder::StoppedFolder;

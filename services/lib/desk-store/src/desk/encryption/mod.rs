@@ -27,7 +27,7 @@ pub(super) const TABLES: FeatureTables =
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the encryption key cannot read the stored secrets: put the previous key back and restart, or \
-     reset them with `frontdesk recover secrets`"
+     reset them with `frontdesk recover secrets --key-is-lost`"
 )]
 pub struct UnreadableSecret;
 

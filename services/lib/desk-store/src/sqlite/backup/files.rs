@@ -20,14 +20,10 @@ pub(super) struct PartialFolder {
 impl PartialFolder {
     /// Creates the temporary folder, which will move to `final_path`.
     pub(super) fn create_partial_folder(final_path: &Path) -> Result<Self, BackupError> {
-        let name = final_path.file_name().ok_or_else(|| BackupError::Usage {
+        let partial_path = partial_path_of(final_path).ok_or_else(|| BackupError::Usage {
             path: final_path.to_owned(),
             reason: "is not a valid folder name",
         })?;
-        let mut name = name.to_owned();
-        name.push(".partial");
-
-        let partial_path = final_path.with_file_name(name);
         match DirBuilder::new().mode(0o700).create(&partial_path) {
             Ok(()) => Ok(Self { partial_path, final_path: final_path.to_owned() }),
             Err(e) if e.kind() == ErrorKind::AlreadyExists => Err(BackupError::Usage {
@@ -67,6 +63,12 @@ impl Drop for PartialFolder {
             );
         }
     }
+}
+
+pub(super) fn partial_path_of(final_path: &Path) -> Option<PathBuf> {
+    let mut name = final_path.file_name()?.to_owned();
+    name.push(".partial");
+    Some(final_path.with_file_name(name))
 }
 
 fn sync_folder_tree(folder: &Path) -> io::Result<()> {

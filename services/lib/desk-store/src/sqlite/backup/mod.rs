@@ -18,7 +18,7 @@ mod tests;
 pub use check::check_backup;
 pub use make::{ENCRYPTED_TOKEN_KEY_FILE, create_backup, is_data_folder};
 pub use manifest::{BackupContentCounts, BackupManifest};
-pub use restore::restore_backup;
+pub use restore::{find_unfinished_restore, restore_backup};
 pub(crate) use target::list_local_folder;
 pub use target::{BackupTarget, restore_from_bucket};
 

@@ -5,7 +5,7 @@ use super::manifest::BackupManifest;
 use super::{BackupError, check_backup, file_error};
 use std::fs;
 use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Creates the data folder `data` from a backup. The folder must not exist, or must be empty.
 ///
@@ -13,8 +13,9 @@ use std::path::Path;
 /// The errors of `check_backup`, and any content in `data`. After an error, `data` is unchanged.
 pub fn restore_backup(backup: &Path, data: &Path) -> Result<BackupManifest, BackupError> {
     require_empty_folder(data)?;
-    let manifest = check_backup(backup)?;
+    // This comes before the long check, so that a restore that is killed always leaves a trace.
     let partial_folder = PartialFolder::create_partial_folder(data)?;
+    let manifest = check_backup(backup)?;
     for file in &manifest.files {
         let from = backup.join(&file.path);
         let to = partial_folder.partial_path().join(&file.path);
@@ -24,6 +25,11 @@ pub fn restore_backup(backup: &Path, data: &Path) -> Result<BackupManifest, Back
     }
     partial_folder.move_into_place()?;
     Ok(manifest)
+}
+
+/// The folder that a restore into `data` has left, or is still filling.
+pub fn find_unfinished_restore(data: &Path) -> Option<PathBuf> {
+    files::partial_path_of(data).filter(|folder| folder.exists())
 }
 
 pub(super) fn require_empty_folder(data: &Path) -> Result<(), BackupError> {
