@@ -5,6 +5,7 @@ mod assistant;
 mod backup;
 mod chat_cost;
 mod courier_absence;
+mod database_owner;
 mod desk_database;
 mod incoming_email;
 pub(crate) mod internal_ports;

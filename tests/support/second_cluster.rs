@@ -20,17 +20,24 @@ pub struct SecondCluster {
     gateway_url: String,
     /// Each process with its name.
     processes: Vec<(String, TestProcess)>,
+    health_addresses: Vec<(String, String)>,
 }
 
 impl SecondCluster {
-    /// Starts the cluster with the keys and certificates of `other_cluster`, and waits until every
-    /// process is ready.
-    pub async fn start(other_cluster: &ClusterReadyMessage, database: &str) -> Self {
-        Self::start_with_settings(other_cluster, database, &[]).await
+    /// Starts the cluster with the keys and certificates of `other_cluster` and with further settings
+    /// for every process, and waits until all are ready.
+    pub async fn start_with_settings(
+        other_cluster: &ClusterReadyMessage,
+        database: &str,
+        further_settings: &[(String, String)],
+    ) -> Self {
+        let cluster = Self::start_without_waiting(other_cluster, database, further_settings);
+        cluster.wait_until_ready().await;
+        cluster
     }
 
-    /// As `start`, with further settings for every process.
-    pub async fn start_with_settings(
+    /// For a database that belongs to another cluster.
+    pub fn start_without_waiting(
         other_cluster: &ClusterReadyMessage,
         database: &str,
         further_settings: &[(String, String)],
@@ -58,7 +65,12 @@ impl SecondCluster {
 
         let gateway_url = format!("http://{public_address}");
         let redis_process = ("redis".to_owned(), TestProcess::start(&mut redis_command));
-        let mut cluster = Self { folder, gateway_url, processes: vec![redis_process] };
+        let mut cluster = Self {
+            folder,
+            gateway_url,
+            processes: vec![redis_process],
+            health_addresses: Vec::new(),
+        };
         let voters = (1..=VOTER_COUNT).map(|n| ("presence", format!("presence-{n}")));
         let other_processes = OTHER_ROLES.iter().map(|role| (*role, format!("{role}-1")));
         let mut health_addresses = Vec::new();
@@ -79,17 +91,21 @@ impl SecondCluster {
 
             // A test may first write the epochs of another presence group to the database.
             let process = TestProcess::start(&mut command).allow_cluster_warnings();
-            let process = process.expect_log_event("placement.epochs_outdated");
+            let process = process.expect_log_event("cluster.foreign_database");
             cluster.processes.push((name, process));
         }
 
-        for (name, address) in health_addresses {
+        cluster.health_addresses = health_addresses;
+        cluster
+    }
+
+    pub async fn wait_until_ready(&self) {
+        for (name, address) in &self.health_addresses {
             wait_until(format!("{name} is ready"), || async {
-                is_process_ready(&address).await.then_some(())
+                is_process_ready(address).await.then_some(())
             })
             .await;
         }
-        cluster
     }
 
     /// Base address of its gateway.
@@ -111,6 +127,17 @@ impl SecondCluster {
     pub fn process_output(&self, name: &str) -> String {
         let found = self.processes.iter().find(|(process_name, _)| process_name == name);
         found.unwrap_or_else(|| panic!("the cluster has no process {name}")).1.recent_output()
+    }
+
+    /// Waits until every process with a database has logged that this belongs to another cluster.
+    pub async fn wait_until_rejected(&self) {
+        for name in ["desk-1", "sessions-1", "gateway-1"] {
+            let has_logged = || async {
+                let output = self.process_output(name);
+                output.contains("frontdesk ctl take-over-database").then_some(())
+            };
+            wait_until(format!("{name} names the command for a takeover"), has_logged).await;
+        }
     }
 
     /// Runs `frontdesk` with the settings of this cluster.

@@ -11,7 +11,8 @@ use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{
     ActionId, AgentId, ArticleId, AttachmentId, ClientMsgId, ConnectionId, ConversationId, Epoch,
-    FieldId, NodeId, OfferId, QuestionId, QueueId, Seq, SiteId, SkillId, VisitorId,
+    FieldId, NodeId, OfferId, PresenceGroupId, QuestionId, QueueId, Seq, SiteId, SkillId,
+    VisitorId,
 };
 use frontdesk_core::language::Language;
 use frontdesk_core::presence::RequestId;
@@ -57,8 +58,8 @@ wire_values! {
         |id| id.as_str().into(),
         |text| text.parse().ok();
     // Unlike `parse`, this accepts the nil UUID, which stands for the system or the start of a list.
-    AgentId, ArticleId, AttachmentId, ConnectionId, ConversationId, OfferId, RequestId, VisitorId
-    as String:
+    AgentId, ArticleId, AttachmentId, ConnectionId, ConversationId, OfferId, PresenceGroupId,
+    RequestId, VisitorId as String:
         |id| id.as_uuid().to_string(),
         |text| Uuid::try_parse(&text).ok().map(Self::from_uuid);
     DeliveryKey as Bytes:

@@ -19,7 +19,7 @@ use frontdesk_rpc::{
     ShardHost, follow_placement,
 };
 use frontdesk_runtime::clock::Clock;
-use frontdesk_runtime::{Supervisor, with_clone};
+use frontdesk_runtime::{ReachabilityWatch, Supervisor, with_clone};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use std::sync::Arc;
@@ -33,7 +33,9 @@ const MAX_WAITING_DIRECT_BATCHES: usize = 1_024;
 pub struct Wiring {
     pub peers: Peers,
     pub(crate) node: NodeId,
+    /// It knows `reachability`, and so tells the roles about outages.
     pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) reachability: ReachabilityWatch,
     pub(crate) bus: Arc<dyn Bus>,
     pub(crate) relay: Arc<ObserverRelay>,
     /// The roles whose shards the presence group places.
@@ -49,11 +51,16 @@ pub struct Wiring {
 }
 
 impl Wiring {
-    pub(crate) fn new(node: NodeId, clock: Arc<dyn Clock>) -> Self {
+    pub(crate) fn new(
+        node: NodeId,
+        clock: Arc<dyn Clock>,
+        reachability: ReachabilityWatch,
+    ) -> Self {
         Self {
             peers: Peers::default(),
             node,
-            clock,
+            clock: reachability.attach_to(clock),
+            reachability,
             bus: Arc::new(LocalBus::new()),
             relay: Arc::default(),
             shard_hosts: Vec::new(),
@@ -65,6 +72,7 @@ impl Wiring {
         }
     }
 
+    /// The process becomes a member with `finish_start`.
     pub fn join_cluster(
         settings: ClusterSettings,
         channels: Arc<ChannelPool>,
@@ -72,7 +80,8 @@ impl Wiring {
         channels.set_own_address(settings.address.clone());
         let (cluster, tasks) = ClusterClient::start_client(settings, channels);
 
-        let mut wiring = Self::new(cluster.own_node_id().clone(), cluster.cluster_clock());
+        let node = cluster.own_node_id().clone();
+        let mut wiring = Self::new(node, cluster.cluster_clock(), ReachabilityWatch::default());
         wiring.peers.cluster = Some(cluster.clone());
         wiring.peers.client_tasks.push(tasks);
         (wiring, cluster)
@@ -139,6 +148,7 @@ impl Wiring {
         self.serve(|services| services.add_change_feed(desk.change_feed()));
         // Also on one machine, where `frontdesk recover` changes the database from outside.
         self.tasks.spawn_restarting("changes.poll", with_clone(&desk, poll_change_log));
+        self.watch_reachability_of_cluster();
 
         if let Some(cluster) = &self.peers.cluster {
             for (role, host) in &self.shard_hosts {
@@ -147,6 +157,7 @@ impl Wiring {
                 self.tasks.spawn_vital("cluster.placement", following);
             }
             self.own_services = Some(self.services.serve_within_process(cluster.channel_pool()));
+            cluster.begin_joining();
         }
         std::mem::take(&mut self.services)
     }

@@ -18,6 +18,7 @@ use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::{wait_until, with_step_timeout};
 use frontdesk_tests::documented_commands::{find_documented_command, run_in_shell};
 use frontdesk_tests::gateway::TestGateway;
+use frontdesk_tests::process::expect_success;
 use frontdesk_tests::second_cluster::{SecondCluster, read_setting};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -112,11 +113,15 @@ async fn dump_under_load_restores_for_new_presence_group() {
 
     // Simulates a physical copy from a presence group that had existed for a long time.
     run_sql("INSERT INTO shards SELECT n, 100000 + n FROM generate_series(0, 255) n");
-    let restored = SecondCluster::start(cluster.ready_message(), &restored_url).await;
+    let restored =
+        SecondCluster::start_without_waiting(cluster.ready_message(), &restored_url, &[]);
     check_outdated_epochs_are_reported(&restored).await;
-    let line = find_documented_command(BACKUP_PAGE, "psql \"$NEW_URL\"");
-    run_in_shell(&line, folder.path(), &[("NEW_URL", &restored_url)]);
-    wait_until("doctor reports no problem after the epochs are deleted", || async {
+    let line = find_documented_command(BACKUP_PAGE, "frontdesk ctl take-over-database");
+    let arguments: Vec<&str> =
+        line.split(' ').skip(1).take_while(|word| *word != "--config").collect();
+    expect_success(restored.run_frontdesk(&arguments));
+    restored.wait_until_ready().await;
+    wait_until("doctor reports no problem after the takeover", || async {
         doctor_failures(&restored).is_empty().then_some(())
     })
     .await;
@@ -179,16 +184,12 @@ fn create_restored_database(cluster: &TestCluster, folder: &Path) -> (String, St
 }
 
 async fn check_outdated_epochs_are_reported(restored: &SecondCluster) {
-    let failures = wait_until("doctor reports only the outdated epochs", || async {
-        let failures = doctor_failures(restored);
-        (failures.keys().collect::<Vec<_>>() == ["postgres epochs"]).then_some(failures)
+    restored.wait_until_rejected().await;
+    let failure = wait_until("doctor reports the other group's epochs", || async {
+        doctor_failures(restored).remove("postgres epochs")
     })
     .await;
-    assert!(failures["postgres epochs"].contains("DELETE FROM shards"), "{failures:?}");
-    wait_until("the sessions process logs the outdated epochs", || async {
-        restored.process_output("sessions-1").contains("placement.epochs_outdated").then_some(())
-    })
-    .await;
+    assert!(failure.contains("take-over-database"), "{failure}");
 }
 
 /// `ctl` explains that there is no data folder to copy and prints a command instead, which must

@@ -3,3 +3,4 @@
 pub(crate) mod engine;
 pub(crate) mod faults;
 mod promises;
+mod two_clusters;

@@ -15,7 +15,7 @@
 use serde::{Deserialize, Serialize};
 
 /// The feature `next-format` adds a made-up format after this one, for the upgrade test.
-const NEWEST_REAL_FORMAT: u32 = 1;
+const NEWEST_REAL_FORMAT: u32 = DataFormat::SECOND.0;
 
 /// A version of the data format. A program reads every format up to [`DataFormat::NEWEST`].
 #[derive(
@@ -26,6 +26,8 @@ pub struct DataFormat(pub u32);
 impl DataFormat {
     /// The format of version 0.1.
     pub const FIRST: Self = Self(1);
+    /// The format of version 0.2. From here on, a presence group has an identity.
+    pub const SECOND: Self = Self(2);
     /// The newest format that this program knows.
     pub const NEWEST: Self = Self(NEWEST_REAL_FORMAT + cfg!(feature = "next-format") as u32);
 

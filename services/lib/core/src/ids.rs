@@ -74,6 +74,8 @@ uuid_ids! {
     ArticleId = "article id";
     /// An entry of the audit log.
     AuditId = "audit id";
+    /// A presence group, and with it a cluster. A database names the one that may write to it.
+    PresenceGroupId = "presence group id";
 }
 
 macro_rules! slug_ids {

@@ -95,6 +95,8 @@ impl AuditAction {
     /// Changed the voters or the leader of the presence group.
     pub const CHANGE_VOTERS: Self = Self::new("change_voters");
     pub const ACTIVATE_FORMAT: Self = Self::new("activate_format");
+    /// Gave the database to another cluster.
+    pub const TAKE_OVER_DATABASE: Self = Self::new("take_over_database");
     /// Removed the secrets that the encryption key cannot read.
     pub const RESET_WEBHOOK_SECRETS: Self = Self::new("reset_webhook_secrets");
 

@@ -274,6 +274,12 @@ pub(crate) enum CtlClusterCommand {
     /// Show the data format of the cluster, or finish an upgrade (--config).
     #[command(subcommand)]
     Format(FormatCommand),
+    /// Give this cluster a database that belongs to another one, which then writes nothing (--config).
+    TakeOverDatabase {
+        /// Do it. Without this flag, the command only says whose database it is.
+        #[arg(long)]
+        yes: bool,
+    },
 }
 
 #[derive(Debug, Subcommand)]

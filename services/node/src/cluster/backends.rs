@@ -3,21 +3,26 @@
 use super::error::ClusterRoleError;
 use super::role_process::RoleProcess;
 use crate::certificate_expiry::watch_certificate_expiry;
+use crate::ctl::activate_format_if_all_know_it;
 use crate::desk_schemas::all_desk_schemas;
 use crate::keys::encryption_reload::EncryptionKeyReloader;
 use crate::process_role::ProcessRole;
+use crate::settings::FrontdeskSettings;
 use frontdesk_desk_store::attachments::{AttachmentStore, MigratingAttachments};
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_desk_store::postgres::PostgresAttachments;
 use frontdesk_desk_store::s3::S3Attachments;
-use frontdesk_store::postgres::{PostgresJournal, PostgresOpenError, PostgresSettings};
+use frontdesk_rpc::ClusterClient;
+use frontdesk_runtime::Supervisor;
+use frontdesk_store::migrations::MigrationError;
+use frontdesk_store::postgres::{OwnerGuard, PostgresJournal, PostgresOpenError, PostgresSettings};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// How long a start waits for the database. Databases and processes are often started together, and
 /// orchestrators restart a failed process with growing delays.
-const DATABASE_WAIT_LIMIT: Duration = Duration::from_secs(60);
+pub(super) const DATABASE_WAIT_LIMIT: Duration = Duration::from_secs(60);
 /// Pause between two attempts.
 const DATABASE_RETRY_DELAY: Duration = Duration::from_secs(1);
 
@@ -30,82 +35,107 @@ pub(super) struct MemberStorage {
 }
 
 impl MemberStorage {
-    /// `None` if the process is asked to stop meanwhile.
+    /// Each of their sessions must pass `guard`. `None` if the process is asked to stop meanwhile.
     pub(super) async fn open_for_roles(
         process: &mut RoleProcess,
+        cluster: &ClusterClient,
+        guard: OwnerGuard,
     ) -> Result<Option<Self>, ClusterRoleError> {
-        let mut storage = Self::default();
-        if process.role.includes(ProcessRole::Sessions) {
-            let open = async |settings: &_| PostgresJournal::open(settings).await.map(Arc::new);
-            let Some(journal) = open_when_postgres_is_reachable(process, open).await? else {
-                return Ok(None);
-            };
-            storage.journal = Some(journal);
-        }
-        if process.role.uses_desk_tables() {
-            let Some(tables) = open_desk_store(process).await? else { return Ok(None) };
-            storage.desk_tables = Some(tables);
-        }
-        if process.role.uses_files() {
-            let Some(files) = open_attachment_store(process).await? else { return Ok(None) };
-            storage.files = Some(files);
-        }
-        Ok(Some(storage))
+        let postgres =
+            PostgresSettings { owner_guard: Some(guard), ..process.settings.postgres.clone() };
+        let settings = FrontdeskSettings { postgres, ..process.settings.clone() };
+        let role = process.role;
+        let tasks = process.server.tasks.clone();
+
+        let opening = async {
+            let mut storage = Self::default();
+            if role.includes(ProcessRole::Sessions) {
+                let open = async |settings: &_| PostgresJournal::open(settings).await.map(Arc::new);
+                storage.journal = Some(open_database(cluster, &settings.postgres, open).await?);
+            }
+            if role.uses_desk_tables() {
+                storage.desk_tables = Some(open_desk_store(cluster, &settings, &tasks).await?);
+            }
+            if role.uses_files() {
+                storage.files = Some(open_attachment_store(cluster, &settings).await?);
+            }
+            Ok(storage)
+        };
+        process.wait_for_stop_signal_or(opening).await.transpose()
     }
 }
 
-/// Opens a store, and waits while the database is unreachable. `None` if the process is asked to
-/// stop meanwhile.
-async fn open_when_postgres_is_reachable<T>(
-    process: &mut RoleProcess,
+/// Runs `open`, and waits while the database is unreachable.
+///
+/// A migration may need a format that is not active, because the installation has skipped the
+/// version that added it. If no older process is left, as after a stop of the whole cluster, this
+/// activates that format. An upgrade from any version is therefore one step.
+pub(super) async fn open_database<T>(
+    cluster: &ClusterClient,
+    settings: &PostgresSettings,
     open: impl AsyncFn(&PostgresSettings) -> Result<T, PostgresOpenError>,
-) -> Result<Option<T>, ClusterRoleError> {
-    let mut settings = process.settings.postgres.clone();
-    settings.active_format = frontdesk_rpc::active_format();
-    let opening = retry_while_postgres_unreachable(DATABASE_WAIT_LIMIT, || open(&settings));
-    Ok(process.wait_for_stop_signal_or(opening).await.transpose()?)
+) -> Result<T, PostgresOpenError> {
+    let give_up_at = Instant::now() + DATABASE_WAIT_LIMIT;
+    loop {
+        let active_format = frontdesk_rpc::active_format();
+        let settings = PostgresSettings { active_format, ..settings.clone() };
+        let opened =
+            retry_while_postgres_unreachable(DATABASE_WAIT_LIMIT, || open(&settings)).await;
+        let Err(PostgresOpenError::Migration(MigrationError::InactiveFormat(needed))) = opened
+        else {
+            return opened;
+        };
+
+        // The group still lists killed processes for a few seconds, and other voters may start later.
+        while let Err(error) = activate_format_if_all_know_it(cluster, needed).await {
+            tracing::info!(%error, "waiting to activate the data format that a migration needs");
+            if Instant::now() >= give_up_at {
+                return opened;
+            }
+            sleep(DATABASE_RETRY_DELAY).await;
+        }
+    }
 }
 
 async fn open_desk_store(
-    process: &mut RoleProcess,
-) -> Result<Option<DeskDatabase>, ClusterRoleError> {
-    let secret = process.settings.encryption.required_secret()?;
+    cluster: &ClusterClient,
+    settings: &FrontdeskSettings,
+    tasks: &Supervisor,
+) -> Result<DeskDatabase, ClusterRoleError> {
+    let secret = settings.encryption.required_secret()?;
     let open =
         async |settings: &_| DeskDatabase::open_postgres(settings, &all_desk_schemas()).await;
-    let Some(store) = open_when_postgres_is_reachable(process, open).await? else {
-        return Ok(None);
-    };
+    let store = open_database(cluster, &settings.postgres, open).await?;
     let store = store.with_encryption_secret(&secret);
 
     let reloader = EncryptionKeyReloader {
         database: store.clone(),
-        settings: process.settings.encryption.clone(),
-        data: process.settings.data.clone(),
-        process: process.settings.cluster.name.clone(),
+        settings: settings.encryption.clone(),
+        data: settings.data.clone(),
+        process: settings.cluster.name.clone(),
         keys: secret,
     };
-    reloader.start_reloading(&process.server.tasks).await?;
-    watch_certificate_expiry(&process.settings, store.clone(), &process.server.tasks);
-    Ok(Some(store))
+    reloader.start_reloading(tasks).await?;
+    watch_certificate_expiry(settings, store.clone(), tasks);
+    Ok(store)
 }
 
 /// Opens the store of uploaded files. This is the database or, if configured, an object store.
 /// Older files are then still read from the database.
 async fn open_attachment_store(
-    process: &mut RoleProcess,
-) -> Result<Option<Arc<dyn AttachmentStore>>, ClusterRoleError> {
-    let bucket = process.settings.attachments.s3.as_ref().map(S3Attachments::open).transpose()?;
+    cluster: &ClusterClient,
+    settings: &FrontdeskSettings,
+) -> Result<Arc<dyn AttachmentStore>, ClusterRoleError> {
+    let bucket = settings.attachments.s3.as_ref().map(S3Attachments::open).transpose()?;
     let open = async |settings: &_| PostgresAttachments::open(settings).await;
-    let Some(database) = open_when_postgres_is_reachable(process, open).await? else {
-        return Ok(None);
-    };
-    Ok(Some(match bucket {
+    let database = open_database(cluster, &settings.postgres, open).await?;
+    Ok(match bucket {
         None => Arc::new(database),
         Some(bucket) => Arc::new(MigratingAttachments::new(bucket, database)),
-    }))
+    })
 }
 
-async fn retry_while_postgres_unreachable<T>(
+pub(super) async fn retry_while_postgres_unreachable<T>(
     time_limit: Duration,
     open: impl AsyncFn() -> Result<T, PostgresOpenError>,
 ) -> Result<T, PostgresOpenError> {

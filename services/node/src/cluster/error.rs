@@ -25,6 +25,10 @@ pub(crate) enum ClusterRoleError {
     #[error(transparent)]
     Store(#[from] frontdesk_store::postgres::PostgresOpenError),
     #[error(transparent)]
+    Ownership(#[from] frontdesk_wiring::OwnershipError),
+    #[error(transparent)]
+    Key(#[from] crate::keys::encryption::KeyStartError),
+    #[error(transparent)]
     Files(#[from] frontdesk_desk_store::s3::S3SettingsError),
     #[error(transparent)]
     Bus(#[from] frontdesk_bus::RedisSettingsError),

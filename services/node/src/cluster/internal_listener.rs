@@ -1,6 +1,8 @@
 //! The listener for other processes of the cluster.
 
 use super::error::ClusterRoleError;
+use axum::extract::Request;
+use frontdesk_rpc::calls::ProcessChannel;
 use frontdesk_rpc::tls::{ServerStream, TlsIdentity};
 use frontdesk_runtime::{Supervisor, tasks};
 use std::io;
@@ -10,6 +12,9 @@ use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
+use tonic::Status;
+use tonic::body::Body;
+use tonic::codegen::Service as _;
 use tonic::service::Routes;
 use tonic::transport::Server;
 
@@ -76,6 +81,15 @@ impl InternalListener {
             }
         });
     }
+}
+
+/// Hands the calls that `routes` does not know to the channel within this process, which is always
+/// ready for them.
+pub(super) fn forward_other_calls(routes: Routes, mut own_roles: ProcessChannel) -> Routes {
+    let forward = move |request: Request| async move {
+        own_roles.call(request.map(Body::new)).await.unwrap_or_else(Status::into_http)
+    };
+    routes.into_axum_router().fallback(forward).into()
 }
 
 /// Accepts connections until the task is aborted.

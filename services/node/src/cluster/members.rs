@@ -6,14 +6,16 @@
 //! heartbeat, and its roles share the database pools and the connections to Redis. To the rest of
 //! the cluster it looks like seven members at one address, so both kinds of process can be mixed.
 //!
-//! No step of the start waits for the presence group, because the group has no quorum until a second
-//! node serves its voter. The roles simply own no shards until then, and the node is not ready.
+//! A process opens its databases only when its presence group has confirmed that it owns them. That
+//! group has no quorum until a second node serves its voter. So a node first serves only its voter,
+//! and calls to its other roles wait until these have started.
 //!
 //! The stop goes from the outside in. The gateway sends its clients to other gateways, the roles
 //! hand their shards over, and the node leaves the cluster. Its voter stops last, because these
 //! steps may need it for a quorum. If a vital task of any role fails, the whole process exits, and
 //! the other nodes take over as after a crash.
 
+use super::admission::MemberDatabases;
 use super::backends::MemberStorage;
 use super::error::ClusterRoleError;
 use super::gateway::{connect_gateway, serve_clients};
@@ -24,18 +26,46 @@ use crate::operator_identity::current_operator;
 use crate::process_role::ProcessRole;
 use frontdesk_assistant::BuiltInModel;
 use frontdesk_desk::StandaloneDesk;
+use frontdesk_rpc::api::voter::VoterId;
+use futures::FutureExt as _;
 use std::sync::Arc;
 
 pub(super) async fn run_member(process: &mut RoleProcess) -> Result<(), ClusterRoleError> {
-    let Some(storage) = MemberStorage::open_for_roles(process).await? else { return Ok(()) };
-    let desk = set_up_desk(process, &storage).await?;
+    let Some(databases) = MemberDatabases::check(process).await? else { return Ok(()) };
     let Some(vote) = NodeVote::determine(process).await? else { return Ok(()) };
 
-    let mut member = process.join_cluster().await?;
+    let listener = process.bind_internal_listener().await?;
+    let mut member = process.connect_to_cluster(&listener)?;
     let voter = HostedVoter::start(process, &mut member, vote).await?;
+    let listener = process.serve_member(listener, &member, voter.services())?;
+
+    let mut new_voter_id = None;
+    if databases.wait_for_admission(process).await?.is_some() {
+        let cluster = member.cluster.clone();
+        new_voter_id = tokio::select! {
+            ended = run_roles(process, member, &databases, &voter).boxed_local() => ended?,
+            // An orderly stop would only wait for writes that can no longer succeed.
+            error = databases.wait_for_takeover(&cluster) => return Err(error.into()),
+        };
+    }
+
+    listener.stop().await;
+    voter.shut_down(new_voter_id).await
+}
+
+/// Runs until the process must stop, or until the group gives its voter a new id.
+async fn run_roles(
+    process: &mut RoleProcess,
+    mut member: ClusterMember,
+    databases: &MemberDatabases,
+    voter: &HostedVoter,
+) -> Result<Option<VoterId>, ClusterRoleError> {
+    let opening = MemberStorage::open_for_roles(process, &member.cluster, databases.guard());
+    let Some(storage) = opening.await? else { return Ok(None) };
+    let desk = set_up_desk(process, &storage).await?;
     start_roles(process, &mut member, &storage, desk).await?;
     let gateway = connect_gateway(process, &mut member, &storage);
-    let (wiring, listeners) = process.serve_member(member).await?;
+    let (wiring, health_listener) = process.finish_start(member).await?;
 
     let new_voter_id = match gateway {
         Some(gateway) => serve_clients(process, gateway, voter.wait_for_new_id()).await?,
@@ -43,11 +73,11 @@ pub(super) async fn run_member(process: &mut RoleProcess) -> Result<(), ClusterR
     };
 
     wiring.stop(process.drain_timeout()).await;
-    listeners.stop().await;
+    health_listener.stop().await;
     if let Some(journal) = &storage.journal {
         journal.close().await;
     }
-    voter.shut_down(new_voter_id).await
+    Ok(new_voter_id)
 }
 
 /// Any number of desks may share a database.

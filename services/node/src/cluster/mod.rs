@@ -2,6 +2,7 @@
 //!
 //! `frontdesk_wiring` connects the roles. This module gives it PostgreSQL, Redis and the listeners.
 
+mod admission;
 mod backends;
 mod error;
 mod gateway;

@@ -161,6 +161,14 @@ impl HostedVoter {
         })
     }
 
+    /// The services that must answer before the other roles have started.
+    pub(super) fn services(&self) -> LocalRoles {
+        match &self.presence {
+            Some(voter) => voter.presence_group().register_voter_services(LocalRoles::default()),
+            None => LocalRoles::default(),
+        }
+    }
+
     /// Waits until the group has removed this voter and added it again.
     pub(super) async fn wait_for_new_id(&self) -> VoterId {
         let Some(presence) = &self.presence else { return std::future::pending().await };

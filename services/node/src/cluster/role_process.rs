@@ -2,7 +2,7 @@
 //! the health listener, and the connection to the cluster.
 
 use super::error::ClusterRoleError;
-use super::internal_listener::InternalListener;
+use super::internal_listener::{InternalListener, forward_other_calls};
 use super::process_info::{ProcessInfoService, ReadFoundingFn};
 use super::readiness::{cluster_joined_readiness_check, require_both};
 use crate::cluster_settings::load_cluster_tls;
@@ -45,7 +45,7 @@ pub(super) struct RoleProcess {
     _tls_reload: Option<Supervisor>,
 }
 
-/// A process that has joined the cluster, and does not serve yet.
+/// A process that follows the cluster, and has not joined it yet.
 pub(super) struct ClusterMember {
     pub(super) wiring: Wiring,
     pub(super) cluster: Arc<ClusterClient>,
@@ -53,7 +53,6 @@ pub(super) struct ClusterMember {
     pub(super) address: Arc<str>,
     pub(super) readiness: ReadinessCheck,
     pages: DebugPages,
-    listener: InternalListener,
 }
 
 impl ClusterMember {
@@ -117,8 +116,10 @@ impl RoleProcess {
         InternalListener::bind_internal_listener(self.settings.cluster.listen).await
     }
 
-    pub(super) async fn join_cluster(&mut self) -> Result<ClusterMember, ClusterRoleError> {
-        let listener = self.bind_internal_listener().await?;
+    pub(super) fn connect_to_cluster(
+        &mut self,
+        listener: &InternalListener,
+    ) -> Result<ClusterMember, ClusterRoleError> {
         let section = &self.settings.cluster;
         let address = section.advertised_address(listener.listen_address());
         let settings = ClusterSettings {
@@ -140,7 +141,7 @@ impl RoleProcess {
         }
 
         let readiness = cluster_joined_readiness_check(&cluster);
-        Ok(ClusterMember { wiring, cluster, address, readiness, pages, listener })
+        Ok(ClusterMember { wiring, cluster, address, readiness, pages })
     }
 
     pub(super) fn build_process_info_service(&self) -> ProcessInfoService {
@@ -161,6 +162,16 @@ impl RoleProcess {
         readiness: ReadinessCheck,
         debug: DebugPages,
     ) -> Result<Supervisor, ClusterRoleError> {
+        let tasks = self.serve_health(readiness, debug).await?;
+        listener.serve_grpc_routes(roles.into_routes(), self.tls.clone(), &tasks);
+        Ok(tasks)
+    }
+
+    pub(super) async fn serve_health(
+        &self,
+        readiness: ReadinessCheck,
+        debug: DebugPages,
+    ) -> Result<Supervisor, ClusterRoleError> {
         let tasks = Supervisor::with_grace(LISTENER_STOP_TIMEOUT);
         if let Some(address) = self.settings.cluster.health_listen {
             let state = HealthListenerState {
@@ -173,20 +184,35 @@ impl RoleProcess {
             let serving = health_listener::serve_health_listener(address, state, &tasks).await;
             serving.map_err(|source| ClusterRoleError::Listen { address, source })?;
         }
-
-        listener.serve_grpc_routes(roles.into_routes(), self.tls.clone(), &tasks);
         Ok(tasks)
     }
 
-    /// Stop the wiring first, and then the listeners.
-    pub(super) async fn serve_member(
+    /// Serves `early_services` at once. Calls to the other roles wait for `finish_start`.
+    pub(super) fn serve_member(
+        &self,
+        listener: InternalListener,
+        member: &ClusterMember,
+        early_services: LocalRoles,
+    ) -> Result<Supervisor, ClusterRoleError> {
+        let early_services =
+            early_services.add_process(Arc::new(self.build_process_info_service()));
+        let own_roles = self.channels.channel_to(&member.address)?;
+        let routes = forward_other_calls(early_services.into_routes(), own_roles);
+
+        let tasks = Supervisor::with_grace(LISTENER_STOP_TIMEOUT);
+        listener.serve_grpc_routes(routes, self.tls.clone(), &tasks);
+        Ok(tasks)
+    }
+
+    /// Joins the cluster. Stop the wiring first, and then the health listener.
+    pub(super) async fn finish_start(
         &self,
         member: ClusterMember,
     ) -> Result<(Wiring, Supervisor), ClusterRoleError> {
-        let ClusterMember { mut wiring, pages, readiness, listener, .. } = member;
+        let ClusterMember { mut wiring, pages, readiness, .. } = member;
         wiring.serve(|services| services.add_process(Arc::new(self.build_process_info_service())));
-        let roles = wiring.finish_start();
-        Ok((wiring, self.serve_roles_and_health(listener, roles, readiness, pages).await?))
+        wiring.finish_start();
+        Ok((wiring, self.serve_health(readiness, pages).await?))
     }
 
     /// `None` if a stop signal comes first.

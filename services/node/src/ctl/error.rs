@@ -31,6 +31,8 @@ pub(crate) enum CtlError {
     Id(#[from] InvalidId),
     #[error(transparent)]
     Backup(#[from] BackupError),
+    #[error(transparent)]
+    Ownership(#[from] frontdesk_wiring::OwnershipError),
     #[error("{0}")]
     Usage(String),
     #[error("the test failed: {0}")]

@@ -30,7 +30,7 @@ mod times;
 mod top;
 mod webhooks;
 
-pub(crate) use cluster::{VoterGroupConnection, join_as_voter};
+pub(crate) use cluster::{VoterGroupConnection, activate_format_if_all_know_it, join_as_voter};
 pub(crate) use health_requests::request_health_listener;
 
 use crate::cli::{AgentsArgs, ConversationCommand, CtlArgs, CtlCommand, OutputFormat};

@@ -57,14 +57,6 @@ pub(super) async fn check_presence_group(
     (findings, view)
 }
 
-/// The highest log index reported by a voter that follows a leader. `None` if there is no such
-/// voter.
-pub(super) async fn fetch_highest_log_index(connection: &VoterGroupConnection) -> Option<u64> {
-    let answers = fetch_voter_answers(connection).await;
-    let statuses = answers.iter().filter_map(|answer| answer.status.as_ref().ok());
-    statuses.filter(|status| status.leader.is_some()).map(|status| status.last_log_index).max()
-}
-
 async fn fetch_voter_answers(connection: &VoterGroupConnection) -> Vec<VoterAnswer> {
     let voters = connection.settings.cluster.voters.iter();
     join_all(voters.map(|voter| fetch_voter_status(connection, voter.address.clone()))).await

@@ -15,7 +15,9 @@ use frontdesk_desk::{DeskSettings, StandaloneDesk};
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_desk_store::postgres::{desk_has_sites, rehearse_desk_start, rehearse_journal_start};
 use frontdesk_gateway::{Gateway, check_token_keys};
+use frontdesk_store::postgres::ownership::list_owned_databases;
 use frontdesk_store::sqlite::DataFolder;
+use frontdesk_wiring::inspect_ownership;
 use std::error::Error;
 use std::net::{SocketAddr, TcpListener};
 
@@ -41,6 +43,22 @@ pub(super) async fn check_postgres_start(
             DoctorFinding::new_passed("postgres start", "the login can set up and use the tables")
         }
         Err(error) => DoctorFinding::new_failed("postgres start", error.to_string()),
+    }
+}
+
+pub(super) async fn check_database_owner(
+    connection: &VoterGroupConnection,
+    role: Option<ProcessRole>,
+) -> DoctorFinding {
+    let mut postgres = connection.settings.postgres.clone();
+    if role.is_some_and(|role| !role.uses_desk_tables()) {
+        postgres.desk_url = None;
+    }
+
+    let check = "postgres epochs";
+    match inspect_ownership(&connection.cluster, &list_owned_databases(&postgres)).await {
+        Ok(()) => DoctorFinding::new_passed(check, "no other cluster owns the database"),
+        Err(error) => DoctorFinding::new_failed(check, error.to_string()),
     }
 }
 

@@ -91,6 +91,7 @@ impl ClusterChangeReceivers {
 
         update.agents = agents.values().map(|agent| self.build_agent_delta(agent)).collect();
         update.active_format = group.read_local_state(PresenceState::active_format);
+        update.identity = group.read_local_state(PresenceState::identity);
         Ok(update)
     }
 
@@ -106,6 +107,7 @@ impl ClusterChangeReceivers {
             placements: state.all_placements().map(|(shard, p)| (shard, p.clone())).collect(),
             agents: agents.map(|agent| self.build_agent_delta(agent)).collect(),
             active_format: state.active_format(),
+            identity: state.identity(),
         }
     }
 }

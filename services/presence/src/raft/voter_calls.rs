@@ -80,6 +80,7 @@ impl Voter for PresenceGroup {
         let view = self.read_latest_state(|state| {
             let placement = state.all_placements().map(|(role_shard, p)| (role_shard, p.clone()));
             ClusterView::new(state.all_nodes().cloned().collect(), placement.collect())
+                .with_identity(state.identity())
         });
         Ok(view.await?)
     }

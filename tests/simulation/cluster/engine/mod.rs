@@ -4,6 +4,7 @@
 mod client_records;
 mod endless_reservations;
 mod promise_checks;
+mod second_cluster;
 mod seed_runs;
 mod simulated_broker;
 mod simulated_clients;
@@ -17,6 +18,7 @@ mod simulation_plan;
 mod simulation_run;
 mod unreliable_pushes;
 
+pub(crate) use second_cluster::{SecondClusterScene, check_two_clusters};
 pub(crate) use seed_runs::{
     assert_all_seeds_pass, assert_all_seeds_pass_with, assert_some_seed_finds_bug,
     run_and_read_summary,

@@ -9,12 +9,15 @@ use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::commit_log::{LogPage, LogPosition};
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{ConversationId, Epoch, Seq};
+use frontdesk_core::ids::{ConversationId, Epoch, PresenceGroupId, Seq};
+use frontdesk_core::presence::StoredOwner;
 use frontdesk_store::conformance::JournalModel;
 use frontdesk_store::journal::{
     Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError, ReadCursors,
     Record, RecordPage, RecordPageQuery, Snapshot, StoredConversation,
 };
+use frontdesk_store::postgres::PostgresOpenError;
+use frontdesk_store::postgres::ownership::{OwnedDatabase, OwnerChange};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use parking_lot::{Mutex, MutexGuard};
@@ -44,6 +47,7 @@ fn random_append_delay_ms(rng: &mut SmallRng) -> u64 {
 #[derive(Debug, Clone)]
 pub(crate) struct AppliedAppend {
     pub(crate) applied_at_ms: u64,
+    pub(crate) process: String,
     pub(crate) shard: ShardId,
     pub(crate) epoch: Epoch,
     /// The highest epoch that has claimed the shard.
@@ -74,6 +78,8 @@ pub(crate) struct SimulatedJournalData {
     pub(crate) is_down: bool,
     /// Set if appends wait for each other.
     pub(crate) busy_until_ms: Option<u64>,
+    /// The group that the database names as its owner.
+    owner: Option<PresenceGroupId>,
     bug: Option<SimulatedBug>,
     appends_by_process: BTreeMap<String, AppendsOfProcess>,
 }
@@ -100,7 +106,7 @@ impl SimulatedJournalData {
         let processes: Vec<String> = self.appends_by_process.keys().cloned().collect();
         for process in processes {
             while let Some(pending_append) = self.take_due_append(&process) {
-                self.apply_append_and_reply(pending_append, rng);
+                self.apply_append_and_reply(&process, pending_append, rng);
             }
         }
     }
@@ -111,12 +117,17 @@ impl SimulatedJournalData {
         if is_due && !appends.is_frozen { appends.pending.pop_front() } else { None }
     }
 
-    fn apply_append_and_reply(&mut self, pending_append: SimulatedAppend, rng: &mut SmallRng) {
+    fn apply_append_and_reply(
+        &mut self,
+        process: &str,
+        pending_append: SimulatedAppend,
+        rng: &mut SmallRng,
+    ) {
         let SimulatedAppend { append, reply, .. } = pending_append;
         let outcome = match (self.is_down, rng.random_range(0..4)) {
-            (false, _) => self.apply_append(append),
+            (false, _) => self.apply_append(process, append),
             (true, 0) => {
-                self.apply_append(append);
+                self.apply_append(process, append);
                 AppendOutcome::Unknown("the connection broke".into())
             }
             (true, 1) => AppendOutcome::Unknown("the connection broke".into()),
@@ -128,7 +139,7 @@ impl SimulatedJournalData {
         }
     }
 
-    fn apply_append(&mut self, append: Append) -> AppendOutcome {
+    fn apply_append(&mut self, process: &str, append: Append) -> AppendOutcome {
         let epoch = append.epoch;
         let claimed_epoch = self.content.claimed_epoch(append.shard);
         let append = match self.bug {
@@ -139,6 +150,7 @@ impl SimulatedJournalData {
         if outcome == AppendOutcome::Ok {
             self.applied_appends.push(AppliedAppend {
                 applied_at_ms: elapsed_ms(),
+                process: process.to_owned(),
                 shard: append.shard,
                 epoch,
                 claimed_epoch,
@@ -178,6 +190,45 @@ impl SimulatedJournal {
     /// The journal as one process uses it.
     pub(crate) fn connect_process(&self, process: &str) -> Arc<dyn Journal> {
         Arc::new(SimulatedJournalConnection { journal: self.clone(), process: process.to_owned() })
+    }
+}
+
+/// It ends no sessions, so the epochs alone must fence the former owner, as they must for version 0.1.
+#[async_trait]
+impl OwnedDatabase for SimulatedJournal {
+    fn name(&self) -> &'static str {
+        "the journal"
+    }
+
+    async fn read_owner(&self) -> Result<StoredOwner, PostgresOpenError> {
+        tokio::time::sleep(READ_DURATION).await;
+        let data = self.lock_data();
+        let epochs = ShardId::all().map(|shard| (shard, data.content.claimed_epoch(shard)));
+        let mut epochs: BTreeMap<ShardId, Epoch> = epochs.collect();
+        if data.owner.is_none() {
+            epochs.retain(|_, epoch| *epoch > Epoch::default());
+        }
+        Ok(StoredOwner { group: data.owner, epochs })
+    }
+
+    async fn write_owner(
+        &self,
+        seen: &StoredOwner,
+        owner: PresenceGroupId,
+        change: OwnerChange,
+    ) -> Result<(), PostgresOpenError> {
+        tokio::time::sleep(READ_DURATION).await;
+        let mut data = self.lock_data();
+        if data.owner != seen.group {
+            return Err(PostgresOpenError::Unreachable("its owner has just changed".into()));
+        }
+        if let OwnerChange::TakeOver(epoch) = change {
+            let claims: Vec<_> = ShardId::all().map(|shard| (shard, epoch)).collect();
+            let claimed = data.content.claim_shards(&claims);
+            claimed.map_err(|error| PostgresOpenError::Unreachable(error.to_string()))?;
+        }
+        data.owner = Some(owner);
+        Ok(())
     }
 }
 

@@ -60,7 +60,7 @@ pub(crate) struct SimulatedServices {
     pub(crate) has_busy_staff: bool,
 }
 
-fn internal_address(host: &str) -> String {
+pub(super) fn internal_address(host: &str) -> String {
     format!("{host}:{}", simulated_network::INTERNAL_PORT)
 }
 
@@ -73,9 +73,14 @@ struct SimulatedClusterNode {
 
 impl SimulatedClusterNode {
     fn join_cluster(services: &SimulatedServices, name: &str, roles: &[NodeRole]) -> Result<Self> {
+        // The simulated desk has no process, but without that role no silence timer would end.
+        let mut roles = roles.to_vec();
+        if roles.contains(&NodeRole::Gateway) {
+            roles.push(NodeRole::Desk);
+        }
         let settings = ClusterSettings {
             node: build_node_id(name, rand::random())?,
-            roles: roles.to_vec(),
+            roles,
             address: Arc::from(internal_address(name)),
             voter_addresses: VOTER_PROCESSES
                 .into_iter()
@@ -116,7 +121,7 @@ async fn wait_for_stop(mut stop: watch::Receiver<bool>) -> Result {
     Ok(())
 }
 
-fn build_router(roles: LocalRoles) -> Router {
+pub(super) fn build_router(roles: LocalRoles) -> Router {
     roles.into_routes().prepare().into_axum_router()
 }
 

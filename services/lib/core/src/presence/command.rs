@@ -73,6 +73,9 @@ pub enum PresenceAction {
     /// Lets all processes write this format, for good. Every node must know it. Voters are not
     /// nodes, so the proposer must ask them first.
     ActivateFormat { format: DataFormat },
+    /// Prepares the takeover of another group's database. The group gets a new id, and every shard
+    /// a new epoch above the offset. It needs format 2.
+    RenewIdentity { epoch_offset: u64 },
     /// Changes nothing, but an older voter cannot read it.
     #[cfg(feature = "next-format")]
     NextFormat,

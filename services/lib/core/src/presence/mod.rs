@@ -4,7 +4,7 @@
 //! Every replica applies the same commands at the same log indexes and must reach the same state.
 //! Nothing here may therefore read a clock, draw a random number, or iterate over a map without a
 //! fixed order. The time comes with each command. The epoch of a shard is the log index of its
-//! assignment.
+//! assignment, plus the group's `epoch_offset`.
 
 mod agent_delta;
 mod agent_presence;
@@ -12,7 +12,9 @@ mod agent_queue_limit;
 mod agent_view;
 mod cluster_nodes;
 mod command;
+mod database_owner;
 mod founding;
+mod grace_renewal;
 pub mod limits;
 mod placement;
 mod plan;
@@ -29,7 +31,11 @@ pub use cluster_nodes::{ClusterNode, NodeRole, build_node_id, node_name};
 pub use command::{
     AgentKey, AppliedPresenceCommand, PresenceAction, PresenceCommand, PresenceReply, RequestId,
 };
+pub use database_owner::{
+    ForeignDatabase, GroupIdentity, Ownership, StoredOwner, choose_epoch_offset, judge_ownership,
+};
 pub use founding::{FoundingProgress, FoundingStep, next_founding_step};
+pub use grace_renewal::{GracePlan, GraceRenewal};
 pub use placement::{PlacedBy, RoleShard, ShardMove, ShardPlacement};
 pub use plan::plan_placement;
 pub use rejection::PresenceRejection;

@@ -1,7 +1,7 @@
 //! Which node owns which shard, and which shards are moving.
 //!
-//! The epoch of an ownership is the log index of its assignment. A moving shard keeps its owner and
-//! epoch until the owner releases it or it is assigned again.
+//! The epoch of an ownership comes from the log index of its assignment. A moving shard keeps its
+//! owner and epoch until the owner releases it or it is assigned again.
 
 use super::cluster_nodes::{ClusterNodes, NodeRole};
 use super::rejection::PresenceRejection;
@@ -51,7 +51,7 @@ pub struct ShardMove {
 pub struct ShardPlacement {
     /// This node may have died since.
     pub owner: NodeId,
-    /// Log index of the assignment.
+    /// Log index of the assignment, plus the group's epoch offset.
     pub epoch: Epoch,
     /// Set while the shard is moving.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -96,6 +96,14 @@ impl PlacementTable {
             Some(*place)
         };
         self.placements.iter_mut().filter_map(restart).collect()
+    }
+
+    /// Gives every shard a new epoch under its present owner. Returns the shards.
+    pub(super) fn renew_epochs(&mut self, epoch: Epoch) -> Vec<RoleShard> {
+        for placement in self.placements.values_mut() {
+            placement.epoch = epoch;
+        }
+        self.placements.keys().copied().collect()
     }
 
     /// Assigns shards to a node at once, even if another node owns them.

@@ -4,8 +4,9 @@ use super::agent_presence::{AgentPresence, check_agent_profile};
 use super::agent_view::AgentView;
 use super::cluster_nodes::{ClusterNode, ClusterNodes, NodeRole};
 use super::command::{
-    AgentKey, AppliedPresenceCommand, PresenceAction, PresenceCommand, PresenceReply,
+    AgentKey, AppliedPresenceCommand, PresenceAction, PresenceCommand, PresenceReply, RequestId,
 };
+use super::database_owner::GroupIdentity;
 use super::limits::MAX_AGENTS;
 use super::placement::{PlacementTable, RoleShard, ShardMove, ShardPlacement};
 use super::recent_requests::RecentRequests;
@@ -32,6 +33,7 @@ pub struct PresenceState {
     placements: PlacementTable,
     requests: RecentRequests,
     active_format: DataFormat,
+    identity: Option<GroupIdentity>,
 }
 
 /// The state as snapshots store it.
@@ -45,6 +47,8 @@ struct StoredPresenceState {
     placements: Vec<(RoleShard, ShardPlacement)>,
     requests: RecentRequests,
     active_format: DataFormat,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    identity: Option<GroupIdentity>,
 }
 
 impl PresenceState {
@@ -74,11 +78,15 @@ impl PresenceState {
             None => {
                 let outcome = self.apply_action(
                     index,
+                    command.request,
                     command.action,
                     &mut changed_agents,
                     &mut changed_shards,
                 );
                 self.requests.remember_outcome(command.request, outcome);
+                if self.identity.is_none() && self.active_format >= DataFormat::SECOND {
+                    self.identity = Some(GroupIdentity::from_request(command.request, 0));
+                }
                 outcome
             }
         };
@@ -114,6 +122,11 @@ impl PresenceState {
         self.active_format
     }
 
+    /// `None` until format 2 is active.
+    pub fn identity(&self) -> Option<GroupIdentity> {
+        self.identity
+    }
+
     /// `None` if the agent has never connected.
     pub fn find_agent(&self, key: &AgentKey) -> Option<&Arc<AgentView>> {
         self.agents.get(key).map(AgentPresence::agent_view)
@@ -122,6 +135,16 @@ impl PresenceState {
     /// All agents that ever connected, by site and id.
     pub fn agents(&self) -> impl Iterator<Item = &Arc<AgentView>> {
         self.agents.values().map(AgentPresence::agent_view)
+    }
+
+    pub(super) fn agent_presences(&self) -> impl Iterator<Item = &AgentPresence> {
+        self.agents.values()
+    }
+
+    /// The agents whose next deadline has come.
+    pub(super) fn due_agents(&self, now: Timestamp) -> impl Iterator<Item = &AgentPresence> {
+        let due = self.deadlines.iter().take_while(move |(at, _)| *at <= now);
+        due.filter_map(|(_, key)| self.agents.get(key))
     }
 
     pub fn agents_of_site(&self, site: &SiteId) -> Vec<Arc<AgentView>> {
@@ -156,12 +179,13 @@ impl PresenceState {
     fn apply_action(
         &mut self,
         index: u64,
+        request: RequestId,
         action: PresenceAction,
         changed_agents: &mut BTreeSet<AgentKey>,
         changed_shards: &mut Vec<RoleShard>,
     ) -> Result<(), PresenceRejection> {
         let now = self.latest_time;
-        let epoch = Epoch::new(index);
+        let epoch = self.epoch_at(index);
         match action {
             PresenceAction::Expire => Ok(()),
             PresenceAction::JoinNode { node, role, address, delivery_key, newest_format } => {
@@ -174,6 +198,14 @@ impl PresenceState {
                 Ok(())
             }
             PresenceAction::ActivateFormat { format } => self.activate_format(format),
+            PresenceAction::RenewIdentity { epoch_offset } => {
+                let former = self.identity.ok_or(PresenceRejection::UnknownFormat)?;
+                // Epochs never fall.
+                let epoch_offset = epoch_offset.max(former.epoch_offset);
+                self.identity = Some(GroupIdentity::from_request(request, epoch_offset));
+                changed_shards.extend(self.placements.renew_epochs(self.epoch_at(index)));
+                Ok(())
+            }
             #[cfg(feature = "next-format")]
             PresenceAction::NextFormat => Ok(()),
             PresenceAction::DrainNode { node } => self.nodes.mark_node_draining(&node),
@@ -256,6 +288,11 @@ impl PresenceState {
                 }),
             PresenceAction::RemoveSite { site } => self.erase_agents_of_site(&site, changed_agents),
         }
+    }
+
+    fn epoch_at(&self, index: u64) -> Epoch {
+        let offset = self.identity.map_or(0, |identity| identity.epoch_offset);
+        Epoch::new(offset.saturating_add(index))
     }
 
     fn erase_agents_of_site(
@@ -391,6 +428,7 @@ fn choose_reply_content(action: &PresenceAction) -> ReplySelection {
         PresenceAction::NextFormat => ReplySelection::Nothing,
         PresenceAction::Expire
         | PresenceAction::ActivateFormat { .. }
+        | PresenceAction::RenewIdentity { .. }
         | PresenceAction::JoinNode { .. }
         | PresenceAction::DrainNode { .. }
         | PresenceAction::RemoveNode { .. }
@@ -428,6 +466,7 @@ impl From<StoredPresenceState> for PresenceState {
             placements: PlacementTable::from_placements(stored.placements),
             requests: stored.requests,
             active_format: stored.active_format,
+            identity: stored.identity,
         }
     }
 }
@@ -446,6 +485,7 @@ impl From<PresenceState> for StoredPresenceState {
                 .collect(),
             requests: state.requests,
             active_format: state.active_format,
+            identity: state.identity,
         }
     }
 }

@@ -22,9 +22,8 @@ pub(super) async fn locate_desk_tables(
     Ok(desk)
 }
 
-pub(super) async fn check_desk_location(
-    settings: &PostgresSettings,
-) -> Result<(), PostgresOpenError> {
+/// Changes nothing.
+pub async fn check_desk_location(settings: &PostgresSettings) -> Result<(), PostgresOpenError> {
     let journal = connect_with_own_session(settings).await?;
     let has_desk = has_table(&journal, "sites").await?;
 

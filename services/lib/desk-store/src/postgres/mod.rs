@@ -12,5 +12,5 @@ mod start_rehearsal;
 pub use attachments::PostgresAttachments;
 pub use data_move::{DataMove, MoveError, MovedPart, check_move_targets};
 pub use desk::DESK_CONNECTIONS;
-pub use desk_location::desk_has_sites;
+pub use desk_location::{check_desk_location, desk_has_sites};
 pub use start_rehearsal::{rehearse_connections, rehearse_desk_start, rehearse_journal_start};

@@ -2,14 +2,16 @@
 //! extra attempt, never correctness.
 
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::{ClusterNode, NodeRole, RoleShard, ShardPlacement};
+use frontdesk_core::ids::{Epoch, NodeId};
+use frontdesk_core::presence::{ClusterNode, GroupIdentity, NodeRole, RoleShard, ShardPlacement};
 use std::collections::BTreeMap;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ClusterView {
     nodes: BTreeMap<NodeId, ClusterNode>,
     placements: BTreeMap<RoleShard, ShardPlacement>,
+    /// `None` until format 2 is active.
+    pub identity: Option<GroupIdentity>,
 }
 
 impl ClusterView {
@@ -17,6 +19,17 @@ impl ClusterView {
         let mut view = Self::default();
         view.apply_update(Some(nodes), placements);
         view
+    }
+
+    #[must_use]
+    pub fn with_identity(self, identity: Option<GroupIdentity>) -> Self {
+        Self { identity, ..self }
+    }
+
+    /// The epochs that the journal stores: those of the conversation shards.
+    pub fn journal_epochs(&self) -> BTreeMap<ShardId, Epoch> {
+        let of_sessions = self.placements().filter(|(place, _)| place.role == NodeRole::Sessions);
+        of_sessions.map(|(place, placement)| (place.shard, placement.epoch)).collect()
     }
 
     pub fn nodes(&self) -> impl Iterator<Item = &ClusterNode> {
@@ -70,7 +83,6 @@ impl ClusterView {
 mod tests {
     use super::*;
     use crate::wire::Wire as _;
-    use frontdesk_core::ids::Epoch;
 
     fn session_shard_placement(node: &str, epoch: u64) -> (RoleShard, ShardPlacement) {
         let role_shard = RoleShard { role: NodeRole::Sessions, shard: ShardId::new(7).unwrap() };

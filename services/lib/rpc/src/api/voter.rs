@@ -6,8 +6,8 @@ use async_trait::async_trait;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{NodeId, SiteId};
 use frontdesk_core::presence::{
-    AgentDelta, AgentKey, AgentView, ClusterNode, PresenceAction, PresenceReply, RequestId,
-    RoleShard, ShardPlacement,
+    AgentDelta, AgentKey, AgentView, ClusterNode, GroupIdentity, PresenceAction, PresenceReply,
+    RequestId, RoleShard, ShardPlacement,
 };
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -87,6 +87,8 @@ pub struct ClusterUpdate {
     pub agents: Vec<AgentDelta>,
     /// Set in every update.
     pub active_format: DataFormat,
+    /// Set in every update, once format 2 is active.
+    pub identity: Option<GroupIdentity>,
 }
 
 /// Starts a stream of updates from the presence group. The first update is complete, later ones

@@ -105,9 +105,12 @@ async fn follow_voter(
         }
         agents.lock().is_complete |= request.with_agents && update.nodes.is_some();
 
-        if update.nodes.is_some() || !update.placements.is_empty() {
+        let has_new_identity = update.identity != view_sender.borrow().identity;
+        if update.nodes.is_some() || !update.placements.is_empty() || has_new_identity {
             view_sender.send_modify(|view| {
-                Arc::make_mut(view).apply_update(update.nodes, update.placements)
+                let view = Arc::make_mut(view);
+                view.identity = update.identity;
+                view.apply_update(update.nodes, update.placements);
             });
         }
     })

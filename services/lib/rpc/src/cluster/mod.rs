@@ -54,7 +54,7 @@ use membership::OwnNode;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{broadcast, watch};
+use tokio::sync::{Notify, broadcast, watch};
 use tokio::time::Instant;
 use voters::{VoterPool, VoterTarget};
 
@@ -81,15 +81,16 @@ pub struct ClusterClient {
     view: watch::Receiver<Arc<ClusterView>>,
     agent_changes: broadcast::Sender<PresenceChange>,
     agents: Arc<Mutex<StreamedAgents>>,
+    may_join: Arc<Notify>,
     joined: watch::Receiver<bool>,
     /// When the task that sends heartbeats last got to run.
     last_heartbeat_turn: watch::Receiver<Instant>,
 }
 
 impl ClusterClient {
-    /// Starts to follow the presence group. A process with roles also joins the cluster, and
-    /// follows the voters' clocks. If the tasks stop before it has left, the group removes it after
-    /// the heartbeat timeout.
+    /// Starts to follow the presence group. A process with roles also follows the voters' clocks,
+    /// and joins the cluster after `begin_joining`. If the tasks stop before it has left, the group
+    /// removes it after the heartbeat timeout.
     pub fn start_client(
         settings: ClusterSettings,
         channels: Arc<ChannelPool>,
@@ -129,18 +130,21 @@ impl ClusterClient {
                 needs_agents,
             ),
         );
+        let may_join = Arc::new(Notify::new());
         if !own_node.roles.is_empty() {
-            tasks.spawn_vital(
-                "cluster.membership",
-                membership::maintain_membership(
-                    own_node.clone(),
-                    voter_client.clone(),
-                    voter_clocks.clone(),
-                    view.clone(),
-                    joined_sender,
-                    turn_sender,
-                ),
+            let permission = may_join.clone().notified_owned();
+            let membership = membership::maintain_membership(
+                own_node.clone(),
+                voter_client.clone(),
+                voter_clocks.clone(),
+                view.clone(),
+                joined_sender,
+                turn_sender,
             );
+            tasks.spawn_vital("cluster.membership", async move {
+                permission.await;
+                membership.await;
+            });
             tasks.spawn_job(voter_clocks.into_job());
         }
         let cluster = Self {
@@ -153,9 +157,15 @@ impl ClusterClient {
             view,
             agent_changes,
             agents,
+            may_join,
             joined,
         };
         (Arc::new(cluster), tasks)
+    }
+
+    /// A member gets work at once, so call this when the roles can serve it.
+    pub fn begin_joining(&self) {
+        self.may_join.notify_one();
     }
 
     pub fn own_node_id(&self) -> &NodeId {

@@ -91,6 +91,7 @@ mod tests {
         tasks::spawn("sessions.shard", async move { blocked.recv() });
         let (client, _tasks) =
             ClusterClient::start_client(settings, Arc::new(ChannelPool::new(None)));
+        client.begin_joining();
         client.start_standby_heartbeats(ChannelPool::new(None), voters).unwrap();
         drop(entered);
 

@@ -11,7 +11,7 @@
 //! which shards to assign or move (`frontdesk_core::presence`).
 //!
 //! A silent process need not be dead. It may be frozen, wake up after its shards have moved, and go
-//! on writing. So each assignment of a shard has an epoch, which is its index in the Raft log. The
+//! on writing. So each assignment of a shard has an epoch, which rises with the Raft log. The
 //! new owner claims the shard in the journal with that epoch, and every append carries the epoch of
 //! its writer. The transaction that stores the events rejects an older epoch, so the former owner
 //! can no longer write, whatever it believes. This is known as fencing.
@@ -22,10 +22,8 @@
 //! tenth of a role's shards move at once, so most conversations notice nothing. A quiet shard is
 //! released before the next plan, so the second process of a role has its half after about 2 s.
 //!
-//! A new presence group begins a new Raft log. On an old database its epochs are therefore too low,
-//! and the journal rejects all writes. Frontdesk does not repair this by itself, because the old
-//! group may still be running. `frontdesk doctor` reports it, and an operator must confirm that the
-//! old group is gone, as `services/docs/operate/backup.md` shows.
+//! A new presence group begins a new Raft log, so its epochs say nothing about those of another group.
+//! A database therefore belongs to one group, as `database_ownership.rs` in `wiring` explains.
 
 mod follow;
 mod ownership;

@@ -12,8 +12,8 @@ use crate::wire::{Wire, wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wra
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId, SiteId};
 use frontdesk_core::presence::{
-    AgentDelta, AgentKey, AgentProfile, AgentQueueLimit, AgentView, ClusterNode, NodeRole,
-    PlacedBy, PresenceAction, PresenceRejection, PresenceReply, RequestId, Reservation,
+    AgentDelta, AgentKey, AgentProfile, AgentQueueLimit, AgentView, ClusterNode, GroupIdentity,
+    NodeRole, PlacedBy, PresenceAction, PresenceRejection, PresenceReply, RequestId, Reservation,
     ReservationState, RoleShard, ShardMove, ShardPlacement,
 };
 use frontdesk_core::time::Timestamp;
@@ -95,6 +95,7 @@ wire_oneof!(PresenceAction in presence_action {
     Expire,
     JoinNode { node, role, address, delivery_key, newest_format },
     ActivateFormat { format },
+    RenewIdentity { epoch_offset },
     DrainNode { node },
     RemoveNode { node },
     AssignShards { role, shards, node },
@@ -185,7 +186,8 @@ wire_oneof!(MembershipChange in membership_change {
     Remove { voter },
     TransferLeadership { voter },
 });
-wire_struct!(ClusterUpdate { nodes, placements, agents, active_format });
+wire_struct!(ClusterUpdate { nodes, placements, agents, active_format, identity });
+wire_struct!(GroupIdentity { id, epoch_offset });
 wire_tuple!((RoleShard, ShardPlacement) = PlacedShard { shard, placement });
 wire_struct!(RoleShard { role, shard });
 wire_struct!(ShardPlacement { owner, epoch, pending_move, placed_by });
@@ -201,11 +203,14 @@ impl Wire<internal::ClusterView, crate::WireOwner> for ClusterView {
         internal::ClusterView {
             nodes: self.nodes().map(Wire::to_wire).collect(),
             placements: placements.map(|placed| placed.to_wire()).collect(),
+            identity: self.identity.to_wire(),
         }
     }
 
     fn from_wire(view: internal::ClusterView) -> Result<Self, ConvertError> {
-        Ok(Self::new(Wire::from_wire(view.nodes)?, Wire::from_wire(view.placements)?))
+        let identity = Wire::from_wire(view.identity)?;
+        let view = Self::new(Wire::from_wire(view.nodes)?, Wire::from_wire(view.placements)?);
+        Ok(view.with_identity(identity))
     }
 }
 
@@ -217,6 +222,7 @@ pub(super) fn split_update(mut update: internal::ClusterUpdate) -> Vec<internal:
         messages.push(internal::ClusterUpdate {
             agents: agents.by_ref().take(MAX_AGENTS_PER_MESSAGE).collect(),
             active_format: update.active_format,
+            identity: update.identity.clone(),
             ..Default::default()
         });
     }

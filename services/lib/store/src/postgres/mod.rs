@@ -20,6 +20,8 @@ mod migration_tests;
 pub mod move_mark;
 mod owner_guard;
 pub mod ownership;
+#[cfg(test)]
+mod ownership_tests;
 pub mod pooler_check;
 mod primary_search;
 pub mod schema_migration;

@@ -8,17 +8,21 @@ use super::pooler_check::connect_with_own_session;
 use super::settings::PostgresSettings;
 use crate::dialect::Dialect;
 use crate::migrations::{
-    AppliedMigration, PendingMigration, SELECT_APPLIED_MIGRATIONS, Schema, plan_migrations,
-    require_active_format,
+    AppliedMigration, Migration, PendingMigration, SELECT_APPLIED_MIGRATIONS, Schema,
+    plan_migrations, require_active_format,
 };
 use crate::sql_words::split_sql_words;
+use frontdesk_core::format::DataFormat;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tokio_postgres::error::SqlState;
 
 /// The tables of the journal, of uploaded files and of the search index.
 pub const POSTGRES_SCHEMAS: &[Schema] = &[
-    Schema::untranslated("journal", include_str!("schema.sql")),
+    Schema::untranslated("journal", include_str!("schema.sql")).with_migrations(&[Migration {
+        sql: include_str!("2-name-owner.sql"),
+        oldest_format: DataFormat::FIRST,
+    }]),
     Schema::untranslated("search", include_str!("search_schema.sql")),
 ];
 
@@ -36,6 +40,17 @@ const SET_UP_SESSION: &str = "SET idle_session_timeout = '60s'; SET statement_ti
 pub const SET_TRANSACTION_TIMEOUTS: &str =
     "SET LOCAL lock_timeout = '1200ms'; SET LOCAL statement_timeout = '60s'";
 const BUSY_TABLE_PAUSE: Duration = Duration::from_secs(5);
+
+/// Fails if this program may not use the database. It changes nothing.
+pub async fn check_database_is_usable(
+    settings: &PostgresSettings,
+) -> Result<(), PostgresOpenError> {
+    let connection = connect_with_own_session(settings).await?;
+    reject_unfinished_move(&connection).await?;
+    let applied = read_applied_migrations(&connection).await.map_err(to_unreachable_error)?;
+    plan_migrations(Dialect::Postgres, POSTGRES_SCHEMAS, &applied)?;
+    Ok(())
+}
 
 /// Updates `POSTGRES_SCHEMAS`, and then `desk_schemas`.
 pub async fn migrate_schemas(

@@ -7,11 +7,11 @@ use crate::cli::OutputFormat;
 use crate::ctl::output::print_answer;
 use crate::ctl::table;
 use frontdesk_core::format::DataFormat;
-use frontdesk_core::presence::{PresenceAction, node_name};
+use frontdesk_core::presence::{PresenceAction, PresenceReply, node_name};
 use frontdesk_desk_core::audit::AuditAction;
-use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::process::ProcessCalls as _;
 use frontdesk_rpc::api::voter::Voter as _;
+use frontdesk_rpc::{ApiError, ClusterClient};
 use serde::Serialize;
 use serde_json::json;
 use std::time::Duration;
@@ -32,12 +32,12 @@ struct ProcessFormat {
     newest: Option<DataFormat>,
 }
 
-async fn fetch_format_status(connection: &VoterGroupConnection) -> Result<FormatStatus, ApiError> {
+async fn fetch_format_status(cluster: &ClusterClient) -> Result<FormatStatus, ApiError> {
     // This read needs a leader, so the voter that lists the others below is up to date.
-    let view = connection.fetch_cluster_view().await?;
+    let view = cluster.any_voter_client().read_cluster_view().await?;
     let mut status = FormatStatus::default();
-    for voter in connection.cluster.any_voter_client().read_group_status().await?.voters {
-        let info = connection.cluster.process_client_at(&voter.address)?.read_process_info().await;
+    for voter in cluster.any_voter_client().read_group_status().await?.voters {
+        let info = cluster.process_client_at(&voter.address)?.read_process_info().await;
         status.processes.push(match info {
             Ok(info) => {
                 status.active = status.active.max(info.active_format);
@@ -58,7 +58,7 @@ pub(super) async fn print_format_status(
     connection: &VoterGroupConnection,
     output: OutputFormat,
 ) -> Result<(), CtlError> {
-    print_answer(output, &fetch_format_status(connection).await?, |status| {
+    print_answer(output, &fetch_format_status(&connection.cluster).await?, |status| {
         println!("data format {} is active", status.active);
         let rows = status.processes.iter().map(|ProcessFormat { name, newest }| {
             vec![name.clone(), newest.map_or("no answer".to_owned(), |format| format.to_string())]
@@ -90,20 +90,12 @@ async fn try_activation(
     connection: &VoterGroupConnection,
     format: DataFormat,
 ) -> Result<DataFormat, CtlError> {
-    let status = fetch_format_status(connection).await?;
+    let status = fetch_format_status(&connection.cluster).await?;
     if status.active >= format {
         return Ok(status.active);
     }
 
-    let behind = status.processes.into_iter().filter(|process| process.newest < Some(format));
-    let names: Vec<String> = behind.map(|process| process.name).collect();
-    if !names.is_empty() {
-        let names = names.join(", ");
-        return Err(CtlError::Usage(format!(
-            "not all processes report data format {format}: upgrade or start {names}"
-        )));
-    }
-
+    require_all_to_know(status, format)?;
     record_action_in_audit_log(
         connection,
         AuditAction::ACTIVATE_FORMAT,
@@ -111,5 +103,38 @@ async fn try_activation(
         json!({}),
     )
     .await?;
-    connection.propose_action(PresenceAction::ActivateFormat { format }).await.map(|()| format)
+    propose_activation(&connection.cluster, format).await.map(|()| format)
+}
+
+/// For a step that cannot go on without the format, and that comes before any desk runs.
+pub(crate) async fn activate_format_if_all_know_it(
+    cluster: &ClusterClient,
+    format: DataFormat,
+) -> Result<(), CtlError> {
+    let status = fetch_format_status(cluster).await?;
+    if status.active < format {
+        require_all_to_know(status, format)?;
+        propose_activation(cluster, format).await?;
+    }
+    frontdesk_rpc::learn_active_format(format);
+    Ok(())
+}
+
+fn require_all_to_know(status: FormatStatus, format: DataFormat) -> Result<(), CtlError> {
+    let behind = status.processes.into_iter().filter(|process| process.newest < Some(format));
+    let names: Vec<String> = behind.map(|process| process.name).collect();
+    if names.is_empty() {
+        return Ok(());
+    }
+    let names = names.join(", ");
+    Err(CtlError::Usage(format!(
+        "not all processes report data format {format}: upgrade or start {names}"
+    )))
+}
+
+async fn propose_activation(cluster: &ClusterClient, format: DataFormat) -> Result<(), CtlError> {
+    match cluster.propose_action(PresenceAction::ActivateFormat { format }).await? {
+        PresenceReply::Rejected(reason) => Err(CtlError::Usage(reason.to_string())),
+        _ => Ok(()),
+    }
 }

@@ -11,7 +11,9 @@ mod raft_command;
 mod recorded_actions;
 mod reservations;
 mod set_voters;
+mod takeover;
 
+pub(crate) use format::activate_format_if_all_know_it;
 pub(crate) use set_voters::join_as_voter;
 
 use super::error::CtlError;
@@ -72,6 +74,9 @@ pub(super) async fn run_cluster_command(
         }
         CtlClusterCommand::Format(FormatCommand::Activate { timeout }) => {
             format::activate_newest_format(&connection, Duration::from_secs(timeout)).await
+        }
+        CtlClusterCommand::TakeOverDatabase { yes } => {
+            takeover::take_over_database(&connection, yes).await
         }
         CtlClusterCommand::Raft(command) => {
             raft_command::run_raft_command(&connection, output, command).await

@@ -11,7 +11,7 @@ use crate::operator_identity::{current_operator, truncate_text};
 use frontdesk_core::ids::AuditId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_desk_core::audit::{AuditAction, AuditEntry, MAX_SUBJECT_BYTES};
-use frontdesk_desk_rpc::desk::Desk as _;
+use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_desk_rpc::remote_desk::RemoteDesk;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::changes::ChangeFeed;
@@ -28,7 +28,7 @@ pub(super) async fn record_action_in_audit_log(
     if connection.recorded_actions.lock().contains(&(act.clone(), subject.clone())) {
         return Ok(());
     }
-    match write_audit_entry_per_site(connection, &act, &subject, details).await {
+    match write_through_running_desk(connection, &act, &subject, details).await {
         Ok(()) => {
             connection.recorded_actions.lock().insert((act, subject));
             Ok(())
@@ -44,11 +44,11 @@ pub(super) async fn record_action_in_audit_log(
     }
 }
 
-async fn write_audit_entry_per_site(
+async fn write_through_running_desk(
     connection: &VoterGroupConnection,
     act: &AuditAction,
     subject: &str,
-    mut details: Value,
+    details: Value,
 ) -> Result<(), ApiError> {
     let view = connection.fetch_cluster_view().await?;
     if view.nodes().all(|member| !member.roles.contains(&NodeRole::Desk)) {
@@ -57,6 +57,16 @@ async fn write_audit_entry_per_site(
     }
 
     let desk = RemoteDesk::new(connection.cluster.clone(), ChangeFeed::default());
+    write_audit_entry_per_site(connection, &desk, act, subject, details).await
+}
+
+pub(super) async fn write_audit_entry_per_site(
+    connection: &VoterGroupConnection,
+    desk: &dyn Desk,
+    act: &AuditAction,
+    subject: &str,
+    mut details: Value,
+) -> Result<(), ApiError> {
     let author = current_operator();
     details["certificate"] =
         client_certificate_subject(connection).map_or(Value::Null, Value::String);
