@@ -75,7 +75,7 @@ def test_name_selects_the_suites_below_it():
     def select(*names):
         return {suite.name for suite in TABLE.select(names)}
 
-    assert select("cluster") == {"cluster", "cluster/chart"}
+    assert select("cluster") == {"cluster", "cluster/chart", "cluster/interface"}
     assert select("cluster/chart") == {"cluster/chart"}
     assert select() | select("lint") == select("ci") == select("all") - select("slow")
     with pytest.raises(UsageError):
