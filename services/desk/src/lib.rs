@@ -115,7 +115,7 @@ pub use accounts::{Accounts, CreatedAgentWithPassword, NewAgent};
 pub use configuration::outcome::SiteConfigProblem;
 pub use configuration::{ConfigPreview, preview_config};
 pub use error::DeskError;
-pub use health::health_advice;
+pub use health::{disk_loss_advice, health_advice};
 pub use passwords::Password;
 pub use settings::{DeskSettings, PasswordCost, RelaySettings, SetupSettings};
 pub use setup::SiteSetup;

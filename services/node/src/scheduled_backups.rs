@@ -3,8 +3,8 @@
 
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::health::{HealthSubject, ScheduledSuccess};
-use frontdesk_desk_store::desk::DeskDatabase;
+use frontdesk_desk_core::health::{DiskLossRisk, HealthSubject, ScheduledSuccess};
+use frontdesk_desk_store::desk::{DeskDatabase, StoreResult};
 use frontdesk_desk_store::s3::{BackupBucket, S3Settings};
 use frontdesk_desk_store::sqlite::backup::{BackupError, BackupTarget};
 use frontdesk_runtime::Restartable;
@@ -40,6 +40,11 @@ pub(crate) struct BackupSettings {
     /// Before a new version changes the data, it makes a backup in `upgrade-backups` in the data
     /// folder. This backup stays for 7 days.
     pub(crate) before_upgrade: bool,
+    /// Confirms that you keep a copy of the encryption key away from this machine, so that `doctor`
+    /// and Health stop warning about it. It is the id that `frontdesk encryption status` shows as
+    /// active, so the warning returns after a rotation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) saved_key_id: Option<String>,
 }
 
 impl Default for BackupSettings {
@@ -51,6 +56,7 @@ impl Default for BackupSettings {
             interval_hours: 24,
             keep: 7,
             before_upgrade: true,
+            saved_key_id: None,
         }
     }
 }
@@ -128,9 +134,18 @@ impl BackupSchedule {
     }
 
     async fn forget_earlier_target(&self) {
-        if let Err(error) = self.database.remove_health_of_kind(HealthKind::Backup).await {
+        if let Err(error) = self.remove_targets_from_health().await {
             tracing::debug!(%error, "failed to remove an earlier backup target from Health");
         }
+    }
+
+    async fn remove_targets_from_health(&self) -> StoreResult<()> {
+        for entry in self.database.list_health_of_all_sites().await? {
+            if is_backup_target(&entry.subject) {
+                self.database.remove_health_entry(&entry.subject).await?;
+            }
+        }
+        Ok(())
     }
 
     async fn back_up_if_due(
@@ -191,6 +206,10 @@ impl BackupSchedule {
         metric_catalog::BACKUP_LAST_SUCCESS_TIMESTAMP_SECONDS.set(seconds as f64);
         metric_catalog::BACKUP_OVERDUE.set(f64::from(is_overdue));
     }
+}
+
+pub(crate) fn is_backup_target(subject: &HealthSubject) -> bool {
+    subject.kind == HealthKind::Backup && DiskLossRisk::of_subject(subject).is_none()
 }
 
 fn advise_on_failure(error: &BackupError) -> String {

@@ -65,6 +65,9 @@ pub(crate) struct FrontdeskSettings {
     /// The keys that the file or a variable sets, down to the second level.
     #[serde(skip)]
     pub(crate) given_keys: BTreeSet<String>,
+    /// The file from which these settings were read.
+    #[serde(skip)]
+    pub(crate) file: Option<PathBuf>,
 }
 
 impl Default for FrontdeskSettings {
@@ -88,6 +91,7 @@ impl Default for FrontdeskSettings {
             courier: Default::default(),
             assistant: Default::default(),
             given_keys: BTreeSet::new(),
+            file: None,
         }
     }
 }
@@ -200,6 +204,7 @@ pub(crate) fn load_settings_over(
     ranges::check_ranges::<FrontdeskSettings>(&values).map_err(SettingsError::Invalid)?;
 
     settings.given_keys = list_given_keys(args, &env)?;
+    settings.file.clone_from(&args.config);
     settings.courier.limits = settings.gateway.limits.clone();
     settings.courier.domain_grants.clone_from(&settings.desk.domain_grants);
     settings.courier.attachment_max_bytes = settings.gateway.attachment_max_bytes;

@@ -69,6 +69,14 @@ test("the printed link leads to a second factor and to a chat on another origin"
   await sendAgentMessage(owner, "Welcome!");
   await expectMessages(visitor.page, ["Hello?", "Welcome!"]);
 
+  await owner.page.goto(`${server.url}/#/settings/start`);
+  await owner.page.getByText("Choose a place for your backups").waitFor();
+  await expectGoodPage(owner, "start-backup-place");
+  await owner.page.getByRole("link", { name: "Show what to do" }).click();
+  await owner.page.getByText("Copy of the encryption key").waitFor();
+  assert.equal(await owner.page.getByText("At risk").count(), 3);
+  await expectGoodPage(owner, "health-at-risk");
+
   await server.stop();
   assert.equal((await serve(t, "first", pebble)).setup, null);
   assert.equal(await readSerialNumber(pebble), serialNumber, "a restart orders no certificate");

@@ -5,7 +5,7 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::principal::UserRole;
-use frontdesk_desk_core::health::HealthEntry;
+use frontdesk_desk_core::health::{DiskLossRisk, HealthEntry};
 use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
@@ -18,11 +18,20 @@ pub(crate) const FEATURE: Feature =
 
 /// The consequence of a failure and its remedy, in the English words of the page Health.
 pub fn health_advice(kind: HealthKind) -> &'static str {
+    find_page_text(&format!("advice.{kind}"))
+}
+
+/// The same for something that a lost disk would take with it.
+pub fn disk_loss_advice(risk: DiskLossRisk) -> &'static str {
+    find_page_text(&format!("advice.{}", risk.subject().name))
+}
+
+fn find_page_text(key: &str) -> &'static str {
     static PAGE_TEXTS: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
         let json = include_str!("../../../web/src/workspace/settings/health/texts/en.json");
         serde_json::from_str(json).unwrap_or_default()
     });
-    PAGE_TEXTS.get(&format!("advice.{kind}")).map_or("", String::as_str)
+    PAGE_TEXTS.get(key).map_or("", String::as_str)
 }
 
 fn add_handlers(handlers: &mut FeatureHandlers) {
@@ -39,7 +48,10 @@ async fn get_health(
     let current = stored.into_iter().filter_map(|entry| entry.into_current(call.author.at));
     let mut entries =
         Vec::from_iter(current.filter(|entry| site.has_health_subject(&entry.subject)));
-    entries.sort_by_key(|entry| Reverse((entry.failures, entry.expiry.is_some())));
+    entries.sort_by_key(|entry| {
+        let is_at_risk = DiskLossRisk::of_subject(&entry.subject).is_some();
+        Reverse((entry.failures, entry.expiry.is_some(), is_at_risk))
+    });
     if call.caller.role != UserRole::Administrator {
         entries.retain(|entry| entry.subject.kind.delays_customers());
     }
@@ -48,9 +60,10 @@ async fn get_health(
 
 fn entry_to_proto(entry: HealthEntry) -> v1::HealthStatus {
     let kind = entry.subject.kind;
-    let (state, advice) = match entry.failures {
-        0 if entry.expiry.is_some() => ("expiring", health_advice(kind)),
-        0 => ("working", ""),
+    let (state, advice) = match (DiskLossRisk::of_subject(&entry.subject), entry.failures) {
+        (Some(risk), _) => ("at_risk", disk_loss_advice(risk)),
+        (None, 0) if entry.expiry.is_some() => ("expiring", health_advice(kind)),
+        (None, 0) => ("working", ""),
         _ if entry.is_broken() => ("broken", health_advice(kind)),
         _ => ("failing", health_advice(kind)),
     };

@@ -13,6 +13,8 @@ pub const FAILURES_UNTIL_BROKEN: u32 = 3;
 /// A connection that breaks again and again causes one notice in this time.
 pub const NOTICE_PAUSE: Millis = Millis::from_mins(6 * 60);
 const OVERDUE_WORDS: &str = "the work is overdue";
+/// Tells a `DiskLossRisk` from a folder of the same name.
+const RISK_PREFIX: &str = "disk_loss.";
 const MAX_WORDS_BYTES: usize = 500;
 /// Error codes and ports are shorter.
 const MIN_PHONE_DIGITS: usize = 9;
@@ -48,6 +50,34 @@ impl HealthSubject {
     pub fn title(&self) -> String {
         let kind = self.kind.to_string().replace('_', " ");
         format!("{kind} {}", self.name).trim_end().to_owned()
+    }
+}
+
+/// Something that a restore needs, and that one machine would lose together with the disk of its
+/// data. Each is an entry of the kind `Backup` for as long as it applies. The names are stored, and
+/// appear in the API.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display, strum::EnumString, strum::EnumIter)]
+#[strum(serialize_all = "snake_case")]
+pub enum DiskLossRisk {
+    Backups,
+    EncryptionKey,
+    ErasureLog,
+}
+
+impl DiskLossRisk {
+    pub fn subject(self) -> HealthSubject {
+        HealthSubject {
+            name: format!("{RISK_PREFIX}{self}"),
+            ..HealthSubject::of_server(HealthKind::Backup)
+        }
+    }
+
+    /// `None` for all other subjects, such as the target of the backups.
+    pub fn of_subject(subject: &HealthSubject) -> Option<Self> {
+        if subject.kind != HealthKind::Backup {
+            return None;
+        }
+        subject.name.strip_prefix(RISK_PREFIX)?.parse().ok()
     }
 }
 

@@ -3,7 +3,7 @@
 use super::finding::DoctorFinding;
 use crate::clock::now;
 use crate::plural::format_count;
-use frontdesk_desk_core::health::HealthEntry;
+use frontdesk_desk_core::health::{DiskLossRisk, HealthEntry};
 use frontdesk_desk_store::desk::DeskDatabase;
 
 /// They are warnings, because one site's broken webhook must not fail the check of a deployment.
@@ -13,12 +13,20 @@ pub(super) async fn check_health_entries(database: &DeskDatabase) -> Vec<DoctorF
         Err(error) => return vec![DoctorFinding::new_failed("health", error.to_string())],
     };
 
+    let risks = stored.iter().filter_map(|entry| DiskLossRisk::of_subject(&entry.subject));
+    let mut findings = Vec::from_iter(risks.map(describe_risk));
+
     let current = stored.into_iter().filter_map(|entry| entry.into_current(now()));
     let entries = Vec::from_iter(current.filter(HealthEntry::needs_attention));
     if entries.is_empty() {
-        return vec![DoctorFinding::new_passed("health", "no site reports a broken connection")];
+        findings.push(DoctorFinding::new_passed("health", "no site reports a broken connection"));
     }
-    entries.iter().map(describe_entry).collect()
+    findings.extend(entries.iter().map(describe_entry));
+    findings
+}
+
+fn describe_risk(risk: DiskLossRisk) -> DoctorFinding {
+    DoctorFinding::new_warning("lost disk", frontdesk_desk::disk_loss_advice(risk))
 }
 
 fn describe_entry(entry: &HealthEntry) -> DoctorFinding {

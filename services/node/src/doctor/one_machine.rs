@@ -6,11 +6,10 @@ use super::{health, keys_and_certificates, mail_servers, openid_provider};
 use crate::clock::now;
 use crate::plural::format_count;
 use crate::recover::open_desk_database;
-use crate::scheduled_backups::backup_name;
+use crate::scheduled_backups::{backup_name, is_backup_target};
 use crate::settings::FrontdeskSettings;
 use crate::single_server::acme::CERTIFICATE_LINK;
-use frontdesk_core::health_kind::HealthKind;
-use frontdesk_desk_core::health::HealthEntry;
+use frontdesk_desk_core::health::{DiskLossRisk, HealthEntry};
 use frontdesk_rpc::tls::read_validities_in_file;
 use frontdesk_store::sqlite::DataFolder;
 use std::path::Path;
@@ -81,7 +80,7 @@ fn check_free_space(data: &Path) -> DoctorFinding {
 }
 
 fn evaluate_backups(entries: &[HealthEntry]) -> DoctorFinding {
-    let Some(entry) = entries.iter().find(|entry| entry.subject.kind == HealthKind::Backup) else {
+    let Some(entry) = entries.iter().find(|entry| is_backup_target(&entry.subject)) else {
         let advice =
             "no scheduled backup has run: check backup.enabled, and backup.folder or backup.s3";
         return DoctorFinding::new_warning("backup", advice);
@@ -96,6 +95,9 @@ fn evaluate_backups(entries: &[HealthEntry]) -> DoctorFinding {
         DoctorFinding::new_failed("backup", format!("{}; {last}", entry.words))
     } else if success.next_due_at < now() {
         DoctorFinding::new_warning("backup", format!("{last}: check that the server runs"))
+    } else if entries.iter().any(|entry| DiskLossRisk::of_subject(&entry.subject).is_some()) {
+        let detail = format!("{last}, but a lost disk would leave no usable backup");
+        DoctorFinding::new_warning("backup", detail)
     } else {
         DoctorFinding::new_passed("backup", last)
     }

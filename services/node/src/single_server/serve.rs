@@ -4,11 +4,13 @@ use super::SingleServer;
 use super::acme::{AcmeClient, CERTIFICATE_LINK};
 use super::error::SingleServerError;
 use crate::cli::{OutputFormat, ServeArgs};
+use crate::disk_loss::{DiskLossCheck, ask_for_safe_place};
 use crate::operator_identity::current_operator;
 use crate::private_folder::reject_root_in_foreign_folder;
 use crate::server_mode::ServerMode;
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings, load_settings_over};
 use frontdesk_core::limits::is_load_test_site;
+use frontdesk_desk_core::health::DiskLossRisk;
 use frontdesk_desk_rpc::api_keys::encode_hex;
 use frontdesk_desk_rpc::desk::Desk as _;
 use frontdesk_rpc::tls::TlsIdentity;
@@ -93,6 +95,9 @@ pub(crate) async fn run_serve(
         listen: listeners.gateway.local_addr(),
         health: listeners.health_address,
         data: data.into(),
+        risks: DiskLossCheck::new(&settings, server.storage.desk_store.clone())
+            .report_risks()
+            .await,
     };
     let text = match args.output {
         OutputFormat::Json => serde_json::to_string(&announcement)?,
@@ -139,15 +144,18 @@ struct ServeAnnouncement {
     listen: SocketAddr,
     health: SocketAddr,
     data: PathBuf,
+    #[serde(skip)]
+    risks: Vec<DiskLossRisk>,
 }
 
 impl ServeAnnouncement {
     fn to_text(&self) -> String {
-        let Self { url, setup, listen, health, data, .. } = self;
+        let Self { url, setup, listen, health, data, risks, .. } = self;
         let mut text = format!("\n  Frontdesk is running on {listen}.\n\n");
         text += &format!("  Workspace      {url}/\n");
         text += &format!("  Metrics        http://{health}/metrics\n");
         text += &format!("  Data           {}\n", data.display());
+        text += &ask_for_safe_place(risks);
         if let Some(link) = setup {
             text +=
                 "\n  Open this link to name your site and create your account. It works once.\n";

@@ -55,7 +55,9 @@ export default function HealthPage() {
 function HealthRow({ entry }: { entry: HealthStatus }) {
   const { kind = "", state = "", name, since, error, advice, lastSuccessAt, expiresAt } = entry;
   const page = useWorkspace().isAdministrator && SETTINGS_PAGES[kind];
-  const title = [t.optional(`kind.${kind}`) ?? kind, name].filter(Boolean).join(" · ");
+  // The name of a risk is one of a few, each with texts of its own.
+  const risk = state === "at_risk" ? t.optional(`risk.${name}`) : undefined;
+  const title = risk ?? [t.optional(`kind.${kind}`) ?? kind, name].filter(Boolean).join(" · ");
   return (
     <li>
       <div class="row-text">
@@ -69,7 +71,7 @@ function HealthRow({ entry }: { entry: HealthStatus }) {
           <span class="muted">{t("lastSuccess", { time: describeTime(lastSuccessAt) })}</span>
         )}
         {error && <ProblemText>{error}</ProblemText>}
-        {advice && <span>{t.optional(`advice.${kind}`) ?? advice}</span>}
+        {advice && <span>{t.optional(`advice.${risk ? name : kind}`) ?? advice}</span>}
         {advice && page && (
           <a
             href={settingsHref(

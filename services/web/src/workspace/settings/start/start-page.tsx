@@ -4,7 +4,7 @@ import "./start.css";
 import type { SetupStatus } from "@frontdesk/client/api";
 import { CheckIcon, ChevronDownIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { useStaffStore } from "../../store/use-workspace";
+import { useQuery, useStaffStore } from "../../store/use-workspace";
 import { Badge, Card, LoadFailure, Loading, Page } from "../kit";
 import { ConnectionKindLinks } from "../mailboxes/mailbox-list";
 import { settingsHref } from "../routing";
@@ -22,6 +22,7 @@ export default function StartPage() {
   const status = useSetupStatus();
   return (
     <Page title={t("welcome", { name: me.name ?? "" })} description={t("intro")}>
+      <BackupPlaceCard />
       <LoadFailure {...status} />
       {status.data ? <Steps status={status.data} /> : !status.error && <Loading />}
       <Card
@@ -43,6 +44,23 @@ export default function StartPage() {
         }
       />
     </Page>
+  );
+}
+
+/** This is no step, because only the server's settings can name the place. */
+function BackupPlaceCard() {
+  const entries = useQuery("GetHealth", {}).data?.entries;
+  if (!entries?.some(({ state }) => state === "at_risk")) return null;
+  return (
+    <Card
+      title={t("backupTitle")}
+      description={t("backupText")}
+      actions={
+        <a class="secondary" href={settingsHref("health")}>
+          {t("backupAction")}
+        </a>
+      }
+    />
   );
 }
 
