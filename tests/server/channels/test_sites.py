@@ -24,6 +24,15 @@ KEPT_TABLES = {
     "deleted_conversations",
     "queued_tasks",
 }
+OWN_PASSWORD = "plum orchard in the rain"
+
+
+def replace_generated_password(site, login):
+    """Returns the token of the new password."""
+    token = site.call("POST", "/v1/auth:signIn", login)["token"]
+    change = {"oldPassword": login["password"], "newPassword": OWN_PASSWORD}
+    headers = {"Authorization": f"Bearer {token}"}
+    return site.call("POST", "/v1/profile:changePassword", change, headers)["token"]
 
 
 def create_site(server):
@@ -33,10 +42,8 @@ def create_site(server):
     site = Frontdesk(server.folder)
     site.url, site.ready = server.url, created
     site.login = {field: created[field] for field in ["site", "email", "password"]}
-    site.token = site.call("POST", "/v1/auth:signIn", site.login)["token"]
-    change = {"oldPassword": created["password"], "newPassword": "plum orchard in the rain"}
-    site.token = site.call("POST", "/v1/profile:changePassword", change)["token"]
-    site.login["password"] = change["newPassword"]
+    site.token = replace_generated_password(site, site.login)
+    site.login["password"] = OWN_PASSWORD
     return site
 
 
@@ -107,7 +114,8 @@ def test_deleted_site_leaves_nothing_and_spares_its_neighbour(cluster_folder, co
         site = create_site(server)
         email = configure_with_agent(site)
         password = operate(server, "recover", "account", email, "--password").split()[-1]
-        site.ready["agents"] = [{"role": "agent", "email": email, "password": password}]
+        replace_generated_password(site, site.login | {"email": email, "password": password})
+        site.ready["agents"] = [{"role": "agent", "email": email, "password": OWN_PASSWORD}]
         channel = Channel(site, Generic).__enter__()
         ada, ben = fill_site(site, "ada", channel), fill_site(server, "ben", kept_channel)
         old_key = {"siteKey": site.ready["siteKey"]}

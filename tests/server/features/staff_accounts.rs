@@ -2,7 +2,6 @@
 
 use crate::server::features::is_in_data_folder;
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::RefreshToken;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use serde_json::{Value, json};
@@ -27,40 +26,6 @@ fn create_link_token(server: &TestServer, command: &str, email: &str) -> String 
 
 async fn sign_in_status(server: &TestServer, email: &str, password: &str) -> u16 {
     call(server, "", "SignIn", json!({ "email": email, "password": password })).await.0
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn generated_password_allows_no_sensitive_call_until_it_is_replaced() {
-    let server = TestServer::start().await;
-    let administrator = |name: &str| {
-        let account =
-            json!({ "email": format!("{name}@shop.test"), "name": name, "role": "administrator" });
-        json!({ "document": json!({ "agents": [account] }).to_string() })
-    };
-    let applied =
-        server.supervisor().await.call_json("ApplyConfiguration", administrator("kim")).await;
-    let password = &applied["createdAccounts"][0]["password"];
-    let login = json!({ "email": "kim@shop.test", "password": password });
-    let signed_in = server.stranger().call_json("SignIn", login).await;
-    let first = signed_in["token"].as_str().expect("there is no token");
-    let mut connection = server.connect_with_token(Transport::WebSocketJson, first).await;
-    let renewed = connection.request_or_panic(RefreshToken::default()).await.token;
-    let calls =
-        [("CreateApiKey", json!({ "bot": "Thief" })), ("ApplyConfiguration", administrator("eve"))];
-
-    for token in [first, renewed.as_str()] {
-        for (method, request) in calls.clone() {
-            let (_, rejection) = call(&server, token, method, request).await;
-            assert_eq!(rejection["reason"], "own_password_required", "{method}: {rejection}");
-        }
-    }
-
-    let change = json!({ "oldPassword": password, "newPassword": "plum orchard in the rain" });
-    let changed = server.caller(first).call_json("ChangeOwnPassword", change).await;
-    let kim = server.caller(changed["token"].as_str().expect("there is no token"));
-    for (method, request) in calls {
-        kim.call_json(method, request).await;
-    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -13,9 +13,9 @@ const DOWNLOAD: &str = "GET /v1/attachments/{id}";
 const TRANSCRIPT: &str = "GET /v1/conversations/{id}/transcript";
 const UPLOAD: &str = "POST /v1/conversations/{id}/attachments";
 const EMAIL: &str = "POST /v1/email";
-const PROTECTED_ROUTES: [&str; 4] = [DOWNLOAD, TRANSCRIPT, UPLOAD, EMAIL];
+pub(super) const PROTECTED_ROUTES: [&str; 4] = [DOWNLOAD, TRANSCRIPT, UPLOAD, EMAIL];
 /// Any key may connect, because each tool checks its own scope.
-const MCP: &str = "POST /v1/mcp";
+pub(super) const MCP: &str = "POST /v1/mcp";
 
 /// The paths below `/v1` that need no `authorization`. They return no personal data, need a secret
 /// from a message or a signature, or carry the requests that `client_requests` tests.
@@ -115,7 +115,7 @@ async fn routes_need_a_token_or_a_key_with_their_scope() {
     }
 }
 
-async fn call_route(
+pub(super) async fn call_route(
     fixture: &PermissionFixture,
     route: &str,
     token: &str,

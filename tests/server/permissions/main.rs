@@ -7,6 +7,7 @@
 
 mod client_requests;
 mod forbidden_requests;
+mod generated_passwords;
 mod grpc_only_methods;
 mod http_routes;
 mod invalid_tokens;

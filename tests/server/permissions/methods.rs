@@ -57,12 +57,16 @@ fn actual_rejection(error: Option<Error>) -> Option<ErrorCode> {
     (!by_handler.contains(&code)).then_some(code)
 }
 
-async fn error_over_http(caller: &TestCaller, method: &ApiMethod, request: Value) -> Option<Error> {
+pub(super) async fn error_over_http(
+    caller: &TestCaller,
+    method: &ApiMethod,
+    request: Value,
+) -> Option<Error> {
     let answer = caller.call_over_http(method.descriptor.name(), request).await;
     (answer.status != 200).then(|| answer.parse_json_body())
 }
 
-async fn error_over_grpc(
+pub(super) async fn error_over_grpc(
     caller: &TestCaller,
     method: &ApiMethod,
     message: Vec<u8>,

@@ -27,6 +27,7 @@ const QUICK_REPLIES: &str =
 const DEVICE_KEY: &str =
     "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4";
 pub(crate) const OWNER_PASSWORD: &str = "oolong-kettle-71-zebra";
+const AGENT_PASSWORD: &str = "sencha-teapot-48-otter";
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ShopSettings {
@@ -175,7 +176,12 @@ pub(crate) async fn apply_document(api: &Api, owner: &str, document: Value) -> V
 pub(crate) async fn sign_in_with_phone(api: &Api, account: &Value) -> String {
     let email = text_of(&account["email"]);
     let login = json!({ "site": "shop", "email": email, "password": account["password"] });
-    let signed_in = api.call("", "POST /v1/auth:signIn", login).await;
+    let mut signed_in = api.call("", "POST /v1/auth:signIn", login).await;
+    if !signed_in["passwordExpiresAt"].is_null() {
+        let change = json!({ "oldPassword": account["password"], "newPassword": AGENT_PASSWORD });
+        let first_token = text_of(&signed_in["token"]);
+        signed_in = api.call(first_token, "POST /v1/profile:changePassword", change).await;
+    }
     let token = text_of(&signed_in["token"]);
 
     subscribe_phone(api, token, email).await;

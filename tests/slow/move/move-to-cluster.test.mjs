@@ -162,9 +162,12 @@ async function writeHistory() {
 
 async function addSecondSiteWithTwoFactor() {
   const create = ["sites", "create", "outlet", "--admin-email", "lee@shop.example", "--data", data, "-o", "json"];
-  const { site, email, password } = JSON.parse(await runFrontdesk(create));
+  const { site, email, password: oldPassword } = JSON.parse(await runFrontdesk(create));
+  const first = { baseUrl, token: (await call("SignIn", { site, email, password: oldPassword })).token };
+  const password = "plum orchard in the rain";
   const login = { site, email, password };
-  const session = { baseUrl, token: (await call("SignIn", login)).token };
+  const { token } = await callApi(first, "ChangeOwnPassword", { oldPassword, newPassword: password });
+  const session = { baseUrl, token };
   const { secret } = await callApi(session, "SetUpOwnTwoFactor", { password }).catch((error) => error.details);
   await callApi(session, "SetUpOwnTwoFactor", { password, code: computeCode(secret) });
   earlier.colleague = { login, secret };

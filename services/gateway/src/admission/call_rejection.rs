@@ -10,9 +10,21 @@ use tonic::Status;
 
 pub(crate) const RECENT_SIGN_IN_REASON: &str = "recent_sign_in_required";
 
-/// An error of another role has only its text.
-const REASONS_OF_TEXTS: [(&str, &str); 2] =
-    [(WEAK_PASSWORD_PROBLEM, "weak_password"), (RECENT_SIGN_IN_PROBLEM, RECENT_SIGN_IN_REASON)];
+pub(crate) const GENERATED_PASSWORD_PROBLEM: &str = "this password was generated, so you must \
+    replace it first: sign in with a browser and choose your own, or call ChangeOwnPassword";
+
+/// An `ApiError`, such as that of another role, has only its text.
+const REASONS_OF_TEXTS: [(&str, &str); 3] = [
+    (WEAK_PASSWORD_PROBLEM, "weak_password"),
+    (RECENT_SIGN_IN_PROBLEM, RECENT_SIGN_IN_REASON),
+    (GENERATED_PASSWORD_PROBLEM, "own_password_required"),
+];
+
+pub(crate) fn find_reason(error: &ApiError) -> Option<&'static str> {
+    let text = error.to_string();
+    let known = REASONS_OF_TEXTS.iter().find(|(problem, _)| text.ends_with(*problem));
+    known.map(|(_, reason)| *reason)
+}
 
 #[derive(Debug)]
 pub(crate) struct CallRejection {
@@ -46,9 +58,7 @@ impl CallRejection {
 impl<E: Into<ApiError>> From<E> for CallRejection {
     fn from(error: E) -> Self {
         let error = error.into();
-        let text = error.to_string();
-        let reason = REASONS_OF_TEXTS.iter().find(|(problem, _)| text.ends_with(*problem));
-        Self { error, reason: reason.map(|(_, reason)| *reason), details: BTreeMap::new() }
+        Self { reason: find_reason(&error), error, details: BTreeMap::new() }
     }
 }
 

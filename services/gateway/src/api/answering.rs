@@ -5,7 +5,7 @@ use super::calls::{AdmittedCall, Call};
 use super::handlers::HANDLERS;
 use super::rejected_calls::record_rejected_call;
 use super::request_check::check_request;
-use super::sensitive_calls::{ask_for_own_password, guard_sensitive_call, has_recent_sign_in};
+use super::sensitive_calls::{guard_sensitive_call, has_recent_sign_in};
 use super::streams::{AnswerStream, StreamPermit};
 use crate::admission::call_rejection::CallRejection;
 use axum::http::{HeaderMap, HeaderValue, Method};
@@ -34,7 +34,9 @@ pub(super) async fn answer_call(
     request: Vec<u8>,
 ) -> Result<CallAnswer, CallRejection> {
     let origin = match &call {
-        AdmittedCall::SignedIn(call) => Some((call.gateway.clone(), call.peer, call.token.clone())),
+        AdmittedCall::SignedIn(call) => {
+            Some((call.gateway.clone(), call.peer, call.caller().clone()))
+        }
         AdmittedCall::Public(_) => None,
     };
 
@@ -42,9 +44,8 @@ pub(super) async fn answer_call(
         Ok(answer) => return Ok(answer),
         Err(rejection) => rejection,
     };
-    let Some((gateway, peer, token)) = origin else { return Err(rejection) };
-    let rejection = record_rejected_call(&gateway, method, peer, &token.principal, rejection).await;
-    Err(ask_for_own_password(rejection, &token.basis))
+    let Some((gateway, peer, caller)) = origin else { return Err(rejection) };
+    Err(record_rejected_call(&gateway, method, peer, &caller, rejection).await)
 }
 
 async fn carry_out_call(

@@ -8,10 +8,10 @@ use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
 use crate::identity::audit;
 use crate::identity::auth::MAX_SITE_KEY_BYTES;
-use crate::identity::http_callers::{apply_key_scope, authenticate_request};
+use crate::identity::http_callers::{apply_key_scope, authenticate_request_for};
 use crate::identity::page_origins::{CallingPage, check_page_origin, page_rejected_error};
 use crate::identity::sign_in::ClientDevice;
-use crate::identity::tokens::VerifiedToken;
+use crate::identity::tokens::{TokenUse, VerifiedToken};
 use crate::live::requests::conversation_editor::ConversationEditor;
 use axum::http::{HeaderMap, Method};
 use derive_more::Deref;
@@ -71,7 +71,12 @@ pub(super) async fn admit_call(
             AdmittedCall::Public(PublicCall::admit(gateway, method, peer, headers)?)
         }
         _ => {
-            let token = authenticate_request(gateway, peer, headers).await?;
+            let token_use = if method.rules.generated_password {
+                TokenUse::ReplacePassword
+            } else {
+                TokenUse::Ordinary
+            };
+            let token = authenticate_request_for(gateway, peer, headers, token_use).await?;
             AdmittedCall::SignedIn(Call::admit(gateway, method, peer, headers, token).await?.into())
         }
     })

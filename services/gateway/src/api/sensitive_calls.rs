@@ -8,8 +8,6 @@
 
 use super::call_series::CallSeriesKey;
 use super::calls::Call;
-use crate::admission::call_rejection::{CallRejection, RECENT_SIGN_IN_REASON};
-use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::is_recent_sign_in;
 use frontdesk_desk_rpc::outgoing_email::SensitiveCall;
 use frontdesk_desk_rpc::sign_in::RECENT_SIGN_IN_PROBLEM;
@@ -21,22 +19,8 @@ use std::time::Duration;
 /// The fields that name what a request concerns. None of them is a secret or a customer's.
 const SUBJECT_FIELDS: [&str; 5] = ["account", "email", "bot", "address", "name"];
 
-/// A generated password proves too little, because it was printed and passed on.
 pub(super) fn has_recent_sign_in(call: &Call) -> bool {
-    !call.token.basis.has_generated_password()
-        && is_recent_sign_in(&call.settings, call.token.signed_in_at, call.now())
-}
-
-/// Signing in again with a generated password would not help, so such a caller gets another advice.
-pub(super) fn ask_for_own_password(
-    rejection: CallRejection,
-    basis: &SessionBasis,
-) -> CallRejection {
-    if rejection.reason != Some(RECENT_SIGN_IN_REASON) || !basis.has_generated_password() {
-        return rejection;
-    }
-    let advice = "replace the generated password first, for example by signing in with a browser";
-    CallRejection::with_reason("own_password_required", ApiError::Forbidden(advice.into()))
+    is_recent_sign_in(&call.settings, call.token.signed_in_at, call.now())
 }
 
 /// An API key has no sign-in, and its scopes limit it. It can be stolen too, so the administrators

@@ -11,7 +11,7 @@ use crate::identity::customers::{check_anonymous_visitors_allowed, issue_custome
 use crate::identity::proof_of_work::verify_proof;
 use crate::identity::queue_limit::load_readable_queues;
 use crate::identity::session_basis::SessionBasis;
-use crate::identity::tokens::{TokenContent, VerifiedToken};
+use crate::identity::tokens::{TokenContent, TokenUse, VerifiedToken};
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::limits::start_throttle::ArrivalStep;
 use frontdesk_core::limits::{Requester, Resource};
@@ -117,9 +117,18 @@ pub(crate) async fn authenticate_bearer(
     shared: &IdentityState,
     peer: PeerAddress,
     bearer: &str,
+    token_use: TokenUse,
 ) -> Result<VerifiedToken, ApiError> {
+    let log_rejection = |caller, error: &ApiError| {
+        shared.security_log.log_rejection(peer.ip, caller, "call", error)
+    };
     let verified = verify_bearer(shared, peer, bearer).await;
-    verified.inspect_err(|error| shared.security_log.log_rejection(peer.ip, None, "call", error))
+    let token = verified.inspect_err(|error| log_rejection(None, error))?;
+
+    // This comes last, so that a token whose password was replaced hears that it has ended.
+    let allowed = token_use.check_basis(&token.basis).map_err(ApiError::from);
+    allowed.inspect_err(|error| log_rejection(Some(&token.principal), error))?;
+    Ok(token)
 }
 
 async fn verify_bearer(
@@ -130,7 +139,7 @@ async fn verify_bearer(
     let mut token = if bearer.starts_with(API_KEY_PREFIX) {
         verify_api_key(shared, peer.ip, bearer).await?
     } else {
-        shared.token_issuer.verify(bearer, shared.now())?
+        shared.token_issuer.verify_with_grace(bearer, shared.now(), Millis::ZERO)?
     };
     peer.check_pass_covers_site(&token.principal.site)?;
     // A token keeps the name from the time of the sign-in, and knows a bot only by its key.

@@ -4,7 +4,7 @@ use super::auth;
 use super::page_origins::{CallingPage, check_page_origin, check_sign_in_origin};
 use super::session_basis::ConversationScope;
 use super::state::IdentityState;
-use super::tokens::VerifiedToken;
+use super::tokens::{TokenUse, VerifiedToken};
 use crate::admission::peer_address::PeerAddress;
 use axum::http::{HeaderMap, header};
 use frontdesk_core::principal::{Principal, ReadableQueues, UserRole};
@@ -54,11 +54,20 @@ pub(crate) fn apply_key_scope(
     token.basis.check_scope(needed)
 }
 
-/// Rejects web pages that may not call for the caller's site.
 pub(crate) async fn authenticate_request(
     shared: &IdentityState,
     peer: PeerAddress,
     headers: &HeaderMap,
+) -> Result<VerifiedToken, ApiError> {
+    authenticate_request_for(shared, peer, headers, TokenUse::Ordinary).await
+}
+
+/// Rejects web pages that may not call for the caller's site.
+pub(crate) async fn authenticate_request_for(
+    shared: &IdentityState,
+    peer: PeerAddress,
+    headers: &HeaderMap,
+    token_use: TokenUse,
 ) -> Result<VerifiedToken, ApiError> {
     let value = headers.get(header::AUTHORIZATION).and_then(|v| v.to_str().ok());
     let bearer = auth::parse_bearer_token(value)?;
@@ -66,7 +75,7 @@ pub(crate) async fn authenticate_request(
     if let Some(key) = SentApiKey::parse(bearer) {
         check_sign_in_origin(shared, Some(key.site), page.as_ref()).await?;
     }
-    let token = auth::authenticate_bearer(shared, peer, bearer).await?;
+    let token = auth::authenticate_bearer(shared, peer, bearer, token_use).await?;
     if let Some(page) = page {
         let site = shared.deps.load_site(&token.principal.site).await?;
         check_page_origin(shared, &site, Some(&page))?;

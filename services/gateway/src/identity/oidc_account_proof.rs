@@ -4,6 +4,7 @@
 use crate::admission::peer_address::PeerAddress;
 use crate::identity::auth::authenticate_bearer;
 use crate::identity::state::IdentityState;
+use crate::identity::tokens::TokenUse;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::identity::oidc_identity::{AccountProof, AccountProofKind};
@@ -45,7 +46,7 @@ async fn verify_new_sign_in(
     peer: PeerAddress,
     bearer: &str,
 ) -> Result<(SiteId, AccountProof), ApiError> {
-    let token = authenticate_bearer(shared, peer, bearer).await?;
+    let token = authenticate_bearer(shared, peer, bearer, TokenUse::Ordinary).await?;
     let is_new =
         token.basis.sign_in_id().is_some() && shared.now() < token.signed_in_at + MAX_SIGN_IN_AGE;
 

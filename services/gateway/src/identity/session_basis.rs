@@ -21,7 +21,7 @@ pub(crate) enum SessionBasis {
     /// A member of the staff who has signed in.
     SignIn(SignInId),
     /// A sign-in with a password that Frontdesk has generated. Others have seen that password, so
-    /// the token can make no sensitive call.
+    /// the token can only replace it: see `TokenUse`.
     GeneratedPassword(SignInId),
     /// A JWT from the site's back end. The token must not outlive it.
     Customer(Arc<SignedCustomer>),
@@ -55,15 +55,6 @@ impl SessionBasis {
 
     pub(crate) fn sign_in_id(&self) -> Option<SignInId> {
         if let Self::SignIn(id) | Self::GeneratedPassword(id) = self { Some(*id) } else { None }
-    }
-
-    pub(crate) fn has_generated_password(&self) -> bool {
-        matches!(self, Self::GeneratedPassword(_))
-    }
-
-    /// The basis of a renewed token, whose connection may have moved to another sign-in.
-    pub(crate) fn with_sign_in(&self, id: SignInId) -> Self {
-        if self.has_generated_password() { Self::GeneratedPassword(id) } else { Self::SignIn(id) }
     }
 
     pub(crate) fn customer(&self) -> Option<&Arc<SignedCustomer>> {

@@ -3,6 +3,7 @@
 //! The `kid` in the header selects the key, and only the key decides the algorithm. The algorithm
 //! named in the token can only lead to a rejection.
 
+use crate::admission::call_rejection::GENERATED_PASSWORD_PROBLEM;
 use crate::identity::jwt_signatures::{decode_jwt, encode_jwt};
 use crate::identity::session_basis::SessionBasis;
 use crate::settings::{TokenAlgorithm, TokenKey};
@@ -62,11 +63,39 @@ pub(crate) enum ClientTokenError {
     UnknownKey,
     #[error("the token's signature or audience is wrong")]
     Untrusted,
+    #[error("{GENERATED_PASSWORD_PROBLEM}")]
+    GeneratedPassword,
 }
 
 impl From<ClientTokenError> for ApiError {
     fn from(error: ClientTokenError) -> Self {
-        Self::Unauthenticated(error.to_string())
+        match error {
+            // Signing in again would not help.
+            ClientTokenError::GeneratedPassword => Self::Forbidden(error.to_string()),
+            _ => Self::Unauthenticated(error.to_string()),
+        }
+    }
+}
+
+/// The purpose for which a client shows its token.
+///
+/// A generated password was printed and passed on, so its sign-in does not prove who the caller is.
+/// Such a token can only replace that password. Every transport gets its caller from
+/// `TokenIssuer::verify` or `authenticate_bearer`, and both ask `check_basis`, so a new route or
+/// request is closed to it without any code of its own.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TokenUse {
+    Ordinary,
+    /// A method with the rule `generated_password`.
+    ReplacePassword,
+}
+
+impl TokenUse {
+    pub(crate) fn check_basis(self, basis: &SessionBasis) -> Result<(), ClientTokenError> {
+        if self == Self::Ordinary && matches!(basis, SessionBasis::GeneratedPassword(_)) {
+            return Err(ClientTokenError::GeneratedPassword);
+        }
+        Ok(())
     }
 }
 
@@ -225,16 +254,18 @@ impl TokenIssuer {
         Ok((token, key.kid.clone()))
     }
 
-    /// Verifies a token that must not have expired.
+    /// Verifies a token that must not have expired, for `TokenUse::Ordinary`.
     pub(crate) fn verify(
         &self,
         token: &str,
         now: Timestamp,
     ) -> Result<VerifiedToken, ClientTokenError> {
-        self.verify_with_grace(token, now, Millis::ZERO)
+        let verified = self.verify_with_grace(token, now, Millis::ZERO)?;
+        TokenUse::Ordinary.check_basis(&verified.basis)?;
+        Ok(verified)
     }
 
-    /// Verifies a token that may have expired up to `grace` ago.
+    /// Verifies a token that may have expired up to `grace` ago. The caller must check its basis.
     pub(crate) fn verify_with_grace(
         &self,
         token: &str,

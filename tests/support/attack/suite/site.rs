@@ -44,12 +44,15 @@ impl AttackedSite {
         };
         let request = ApplyConfigurationRequest { document: site_document(), ..Default::default() };
         let applied = target.supervisor().await.call(request).await;
+        let mut logins = Vec::new();
+        for account in &applied.created_accounts {
+            let first_login = credentials(&account.email, &account.password);
+            logins.push(replace_generated_password(target, first_login).await);
+        }
+
         let accounts_named = |prefix: &str| -> Vec<SignInRequest> {
-            let accounts = applied.created_accounts.iter().filter(|a| a.email.starts_with(prefix));
-            accounts.map(|account| credentials(&account.email, &account.password)).collect()
+            logins.iter().filter(|login| login.email.starts_with(prefix)).cloned().collect()
         };
-        let administrator = accounts_named("stolen-supervisor").remove(0);
-        let stolen_supervisor = replace_generated_password(target, administrator).await;
         Self {
             gateway,
             name: name.to_owned(),
@@ -58,7 +61,7 @@ impl AttackedSite {
             colleagues: accounts_named("colleague"),
             stolen_writer: accounts_named("stolen-writer").remove(0),
             stolen_agent: accounts_named("stolen-agent").remove(0),
-            stolen_supervisor,
+            stolen_supervisor: accounts_named("stolen-supervisor").remove(0),
         }
     }
 
@@ -67,7 +70,7 @@ impl AttackedSite {
     }
 }
 
-/// Otherwise the thief could make no sensitive call, and would attack less.
+/// A generated password opens nothing else.
 async fn replace_generated_password(target: &TestGateway, login: SignInRequest) -> SignInRequest {
     let password = "plum orchard in the rain".to_owned();
     let token = target.stranger().call(login.clone()).await.token;

@@ -5,6 +5,7 @@ use super::running_requests::RequestReply;
 use super::state::{ClientConnection, ConnectionStage};
 use super::transport::ClientTransport;
 use crate::admission::busy_time::limit_busy_time;
+use crate::admission::call_rejection::find_reason;
 use crate::live::frames::codec::{self, build_push_frame};
 use crate::live::frames::outbox::FrameDurability;
 use frontdesk_core::limits::start_throttle::TimedRequest;
@@ -102,6 +103,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         }
 
         let mut frame = client_errors::error_to_client_error(error);
+        frame.reason = find_reason(error).map_or(frame.reason, str::to_owned);
         frame.conversation_id = conversation.unwrap_or_default();
         self.send_frame(&v1::ServerFrame { id, frame: Some(Frame::Error(frame)) });
     }

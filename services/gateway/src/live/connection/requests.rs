@@ -7,7 +7,7 @@ use super::running_requests::RequestReply;
 use super::state::{ClientConnection, ConnectionStage, OrderedRequestResult};
 use super::transport::ClientTransport;
 use crate::identity::customers::check_anonymous_visitors_allowed;
-use crate::identity::session_basis::ConnectionCredentials;
+use crate::identity::session_basis::{ConnectionCredentials, SessionBasis};
 use crate::identity::token_lifetimes::{TokenTimes, renewed_token_lifetime};
 use crate::identity::tokens::TokenContent;
 use crate::live::requests::request_conversation_id;
@@ -269,7 +269,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         let account = credentials.and_then(|credentials| credentials.account);
         // A token that the gateway renews keeps generation and sign-in, so a sign-out also ends it.
         let (generation, sign_in) = account.map_or((0, None), |account| (account.2, account.3));
-        let mut basis = sign_in.map_or_else(|| basis.clone(), |id| basis.with_sign_in(id));
+        let mut basis = sign_in.map_or_else(|| basis.clone(), SessionBasis::SignIn);
         let mut signed_in_at = open.token_times.signed_in_at;
         let (token, expires_at, kid, generation) = if token.is_empty() {
             let settings = &self.shared.settings;
