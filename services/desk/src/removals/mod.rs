@@ -10,8 +10,9 @@
 //!
 //! Each entry is also a row of `logged_erasures`. An entry without its row means that the database
 //! is older than the log, so each kind removes that access again (`replay`). A desk does this
-//! before it serves anybody. A replay brings back no account, key or connection that the backup
-//! lacks, because a restore must also be able to undo what an intruder has added.
+//! before it serves anybody, and as soon as a new primary answers (`schedule`). A replay brings back
+//! no account, key or connection that the backup lacks, because a restore must also be able to undo
+//! what an intruder has added.
 //!
 //! The row and the new digests are stored in one transaction, and the entry follows. After a crash
 //! between any two steps, the next comparison finds the difference or the missing entry again.
@@ -22,6 +23,7 @@ mod facts;
 mod kind;
 mod recording;
 mod replay;
+mod schedule;
 
 pub(crate) use facts::{AccessFacts, LoggedFact, LoggedFacts, digest_of};
 pub(crate) use kind::{AccessKind, change_site_again};

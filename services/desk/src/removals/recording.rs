@@ -2,13 +2,13 @@
 
 use super::facts::{AccessDigests, LoggedFact, LoggedRemovals, compare_facts};
 use super::kind::AccessKind;
+use super::schedule::ComparisonSchedule;
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
 use crate::site_records::SiteRecords;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontdesk_core::ids::{AuditId, SiteId};
-use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_store::desk::{ChangeAttempts, Row, Statement, as_json};
 use frontdesk_desk_store::erasure_log::ErasureLog;
@@ -33,10 +33,7 @@ pub(crate) struct RemovalLog {
     pub(super) desk: Arc<SiteRecords>,
     pub(super) kinds: &'static [&'static dyn AccessKind],
     pub(crate) files: Option<ErasureLog>,
-    /// When the whole log is next compared with the database.
-    pub(crate) next_comparison: Mutex<Timestamp>,
-    /// The last row that this desk has stored. A failover that loses any of them loses this one.
-    newest_row: Mutex<Option<AuditId>>,
+    pub(crate) schedule: Mutex<ComparisonSchedule>,
 }
 
 pub(super) fn recording_job(_: FeatureDeps, log: Arc<RemovalLog>) -> Job {
@@ -49,13 +46,12 @@ impl RemovalLog {
         kinds: &'static [&'static dyn AccessKind],
         files: Option<ErasureLog>,
     ) -> Self {
-        let next_comparison = Mutex::new(Timestamp::ZERO);
-        Self { desk, kinds, files, next_comparison, newest_row: Mutex::default() }
+        Self { desk, kinds, files, schedule: Mutex::new(ComparisonSchedule::new()) }
     }
 
     /// That comparison also tells Health if it fails.
-    pub(crate) fn request_comparison(&self) {
-        *self.next_comparison.lock() = Timestamp::ZERO;
+    fn request_comparison(&self) {
+        self.schedule.lock().request();
     }
 
     async fn follow_changes(self: Arc<Self>) {
@@ -70,26 +66,14 @@ impl RemovalLog {
         }
     }
 
-    /// A failover that loses a change leaves a gap in the feed only if a poll had read the change.
-    /// Otherwise the feed reports just that site again, so the desk must look for the loss itself.
     async fn handle_changes(&self, changed: ChangedSites) {
         let ChangedSites::Only(sites) = changed else { return self.request_comparison() };
 
-        if !matches!(self.has_newest_row().await, Ok(true)) {
-            self.request_comparison();
-        }
         for site in &sites {
             if self.record_removals(site).await.is_err() {
                 self.request_comparison();
             }
         }
-    }
-
-    async fn has_newest_row(&self) -> Result<bool, DeskError> {
-        let Some(id) = *self.newest_row.lock() else { return Ok(true) };
-        let select = sql!("SELECT id FROM logged_erasures WHERE id = $1", id);
-        let row: Option<AuditId> = self.desk.store.fetch_optional(select, Row::read).await?;
-        Ok(row.is_some())
     }
 
     /// One site that fails does not stop the others. Returns the first error.
@@ -206,7 +190,6 @@ impl RemovalLog {
     /// A log that is away does not hold up a removal. It gets the entry later, and Health tells.
     pub(crate) async fn copy_row_now_or_later(&self, id: AuditId) {
         let Some(files) = &self.files else { return };
-        *self.newest_row.lock() = Some(id);
         let copied = tokio::time::timeout(WRITE_DEADLINE, self.copy_row_to_log(files, id)).await;
         if !matches!(copied, Ok(Ok(()))) {
             self.request_comparison();
@@ -241,31 +224,4 @@ fn encryption_context(fact_name: &str) -> String {
 
 pub(crate) fn log_error(error: impl std::fmt::Display) -> DeskError {
     DeskError::Unavailable(format!("cannot use desk.erasure_log: {error}"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::tests::{demo_site_id, start_demo_desk};
-
-    #[tokio::test]
-    async fn lost_row_causes_a_comparison_although_the_feed_has_no_gap() {
-        let (desk, folder) = start_demo_desk().await;
-        let files = ErasureLog::Folder(folder.path().join("erasures"));
-        let log = RemovalLog::new(desk.records.clone(), &[], Some(files));
-        let id = AuditId::from_uuid(Uuid::now_v7());
-        let removals =
-            LoggedRemovals { site: demo_site_id(), widget_key: "pk".into(), access: [].into() };
-        desk.store.execute(removals.insert_statement(id)).await.unwrap();
-        log.copy_row_now_or_later(id).await;
-        let compares_after_a_change = async || {
-            *log.next_comparison.lock() = Timestamp::from_millis(600_000);
-            log.handle_changes(ChangedSites::Only([demo_site_id()].into())).await;
-            *log.next_comparison.lock() == Timestamp::ZERO
-        };
-
-        assert!(!compares_after_a_change().await);
-        desk.store.execute(sql!("DELETE FROM logged_erasures")).await.unwrap();
-        assert!(compares_after_a_change().await);
-    }
 }

@@ -18,6 +18,7 @@
 mod api;
 mod deletion;
 mod erasure;
+mod journal_failover;
 mod leftovers;
 mod linked_copies;
 mod logged_erasures;
@@ -49,7 +50,12 @@ use std::sync::Arc;
 pub(crate) const FEATURE: Feature<VisitorDataService> = Feature {
     tables: FeatureTables { schema: Some(schema!("visitor_data")), personal_data: PERSONAL_DATA },
     handlers: &[api::add_handlers],
-    jobs: &[retention::retention_job, recovery::pending_erasures_job, recovery::erasure_log_job],
+    jobs: &[
+        retention::retention_job,
+        recovery::pending_erasures_job,
+        recovery::erasure_log_job,
+        journal_failover::journal_failover_job,
+    ],
 };
 
 const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Kept {

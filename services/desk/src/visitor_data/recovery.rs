@@ -1,5 +1,5 @@
 //! The jobs that finish the erasures that a crash has interrupted, and that repeat those that a
-//! restore has undone.
+//! restore or a failover has undone.
 
 use super::logged_erasures::{ErasedIds, LoggedErasure};
 use super::pending_erasures::{ERASURES_PER_BATCH, log_failed_erasure};
@@ -10,7 +10,6 @@ use crate::feature_deps::FeatureDeps;
 use crate::removals::log_error;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::AuditId;
-use frontdesk_core::time::Millis;
 use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_store::erasure_log::ErasureLog;
 use frontdesk_rpc::ApiError;
@@ -20,10 +19,10 @@ use std::time::Duration;
 
 /// Time between two searches for erasures that a failure or a crash has left unfinished.
 const RESUME_INTERVAL: Duration = Duration::from_secs(60);
-/// A start compares at once, and so does a desk that notices a lost change. This interval covers a
-/// failover that it has not noticed.
-const COMPARISON_INTERVAL: Millis = Millis::from_mins(10);
-const RETRY_INTERVAL: Duration = Duration::from_secs(10);
+/// Time between two questions which server the database is.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The job ends only if there is no log, and then has nothing to do.
+const IDLE_INTERVAL: Duration = Duration::from_secs(3_600);
 
 pub(super) fn pending_erasures_job(_: FeatureDeps, service: Arc<VisitorDataService>) -> Job {
     let resume = move || service.clone().resume_unfinished_work();
@@ -58,25 +57,45 @@ impl VisitorDataService {
         }
     }
 
-    async fn compare_log_if_due(self: Arc<Self>) {
-        let now = self.clock.now();
-        let is_due = *self.removals.next_comparison.lock() <= now;
-        let Some(log) = self.removals.files.as_ref().filter(|_| is_due) else { return };
+    async fn compare_log_when_due(self: Arc<Self>) {
+        let Some(log) = &self.removals.files else { return };
+        let schedule = &self.removals.schedule;
+        let mut can_fail_over = true;
+        loop {
+            // While the database is away, this fails. Its next answer shows whether it is another.
+            if can_fail_over && let Ok(run) = self.read_database_run().await {
+                match run {
+                    Some(run) => schedule.lock().note_database_run(run, self.clock.now()),
+                    None => can_fail_over = false,
+                }
+            }
 
-        *self.removals.next_comparison.lock() = now + COMPARISON_INTERVAL;
+            let is_due = schedule.lock().begin_if_due(self.clock.now());
+            if is_due {
+                self.compare_and_report(log).await;
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    async fn compare_and_report(&self, log: &ErasureLog) {
         let compared = self.compare_with_log(log).await;
         let recorded = self.removals.record_removals_of_all_sites().await;
-        let failure = compared.and(recorded).err().map(|error| error.to_string());
         let subject = HealthSubject {
             name: "erasure_log".into(),
             ..HealthSubject::of_server(HealthKind::Retention)
         };
-        if let Some(words) = failure {
-            self.removals.request_comparison();
-            self.desk.store.report_failure(&subject, &words, now).await;
-        } else {
+        let Err(error) = compared.and(recorded) else {
             self.desk.staff_gate.open();
             let _again_at_the_next_comparison = self.desk.store.remove_health_entry(&subject).await;
+            return;
+        };
+
+        let now = self.clock.now();
+        self.removals.schedule.lock().note_failure(now);
+        let is_expected = self.removals.schedule.lock().is_settling(now);
+        if !is_expected {
+            self.desk.store.report_failure(&subject, &error.to_string(), now).await;
         }
     }
 
@@ -131,5 +150,5 @@ impl VisitorDataService {
 }
 
 pub(super) fn erasure_log_job(_: FeatureDeps, service: Arc<VisitorDataService>) -> Job {
-    Job::every("desk.erasure_log", RETRY_INTERVAL, move || service.clone().compare_log_if_due())
+    Job::every("desk.erasure_log", IDLE_INTERVAL, move || service.clone().compare_log_when_due())
 }

@@ -6,8 +6,9 @@ use crate::site_records::SiteRecords;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_store::attachments::AttachmentStore;
 use frontdesk_desk_store::desk::{
-    DataErasure, ErasureTarget, ExportedCustomer, FeatureTables, PersonalDataCatalog,
+    DataErasure, ErasureTarget, ExportedCustomer, FeatureTables, PersonalDataCatalog, Row,
 };
+use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::Sessions;
@@ -38,6 +39,16 @@ impl VisitorDataService {
     ) -> Self {
         let catalog = PersonalDataCatalog::new((*desk.store).clone(), tables);
         Self { desk, sessions, files, catalog, clock, removals, retention_interval }
+    }
+
+    /// The start time of the server, like `LogPage::database_run`, so a failover changes it. `None`
+    /// on SQLite.
+    pub(super) async fn read_database_run(&self) -> Result<Option<u64>, DeskError> {
+        let select = sql!(
+            "SELECT /*sqlite NULL*/
+            /*postgres (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint*/"
+        );
+        Ok(self.desk.store.fetch_one(select, Row::read).await?)
     }
 
     pub(super) async fn erase_in_features(
