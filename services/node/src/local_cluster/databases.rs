@@ -17,7 +17,7 @@ use rustix::process::Signal;
 use std::path::PathBuf;
 use std::time::Duration;
 use std::{fs, io};
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 /// Pause between two attempts to reach the database.
 const DATABASE_RETRY_DELAY: Duration = Duration::from_millis(200);
@@ -103,12 +103,14 @@ pub(super) async fn open_desk_store(
     let url = files.postgres_url(layout);
     let active_format = DataFormat::NEWEST;
     let settings = PostgresSettings { url, desk_url, active_format, ..Default::default() };
-    let deadline = Instant::now() + time_limit;
+    // Only the pauses count, because on a busy machine the attempts themselves take long.
+    let mut paused_for = Duration::ZERO;
     loop {
         match DeskDatabase::open_postgres(&settings, &all_desk_schemas()).await {
             Ok(desk) => return Ok(desk),
-            Err(error) if Instant::now() >= deadline => return Err(error.into()),
+            Err(error) if paused_for >= time_limit => return Err(error.into()),
             Err(_) => sleep(DATABASE_RETRY_DELAY).await,
         }
+        paused_for += DATABASE_RETRY_DELAY;
     }
 }

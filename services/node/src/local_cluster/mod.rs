@@ -32,7 +32,7 @@ use supervised_process::{ProcessSpec, SupervisedProcess};
 use tokio::signal::unix::{self, SignalKind};
 use tokio::time::{Instant, sleep};
 
-/// Limit for a process to become ready.
+/// A process that is not ready after this time is reported.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Interval of readiness checks.
 const READINESS_POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -109,9 +109,24 @@ async fn start_all_processes(
         children.push(start(ProcessSpec::from_planned_process(process, layout, files))?);
     }
     for child in children.iter() {
-        wait_until_process_is_ready(&child.spec).await?;
+        wait_while_processes_run(&child.spec, process_list).await?;
     }
     Ok(announce_cluster(layout, files, &site, &accounts, &process_list.path, args.accounts.output)?)
+}
+
+/// On a busy machine a start may take any time, so only a process that has ended makes it fail.
+async fn wait_while_processes_run(
+    spec: &ProcessSpec,
+    process_list: &ProcessList,
+) -> Result<(), LocalClusterError> {
+    loop {
+        match wait_until_process_is_ready(spec).await {
+            Err(_) if !process_list.has_lost_process() => {
+                eprintln!("frontdesk: still waiting for {}: see {}", spec.name, spec.log.display());
+            }
+            result => return result,
+        }
+    }
 }
 
 /// Waits until a process reports that it is ready.

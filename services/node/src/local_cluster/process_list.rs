@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The file name in the cluster's folder.
 const PROCESS_LIST_FILE: &str = "processes.json";
@@ -38,16 +39,24 @@ pub(super) struct ProcessListEntry {
 pub(super) struct ProcessList {
     pub(super) path: PathBuf,
     processes: Mutex<BTreeMap<String, ProcessListEntry>>,
+    has_lost_process: AtomicBool,
 }
 
 impl ProcessList {
     pub(super) fn new(folder: &Path) -> Self {
-        Self { path: folder.join(PROCESS_LIST_FILE), processes: Mutex::default() }
+        let path = folder.join(PROCESS_LIST_FILE);
+        Self { path, processes: Mutex::default(), has_lost_process: AtomicBool::new(false) }
+    }
+
+    /// Whether any process has ended so far.
+    pub(super) fn has_lost_process(&self) -> bool {
+        self.has_lost_process.load(Ordering::Relaxed)
     }
 
     /// Records that a process has started or ended. If the file cannot be written, this only prints
     /// an error, because the cluster can run without it.
     pub(super) fn record_process_state(&self, process: ProcessListEntry) {
+        self.has_lost_process.fetch_or(process.pid.is_none(), Ordering::Relaxed);
         let mut processes = self.processes.lock();
         processes.insert(process.name.clone(), process);
         let all: Vec<&ProcessListEntry> = processes.values().collect();

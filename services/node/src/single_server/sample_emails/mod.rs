@@ -8,6 +8,7 @@ use frontdesk_core::principal::{Origin, Principal, ReadableQueues};
 use frontdesk_desk::DevSite;
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
+use frontdesk_wiring::retry_during_start;
 
 /// Each with the name of its assignee, who adds the tag. Mei's two emails invite a merge.
 const SAMPLE_EMAILS: [(&str, Option<(&str, &str)>); 5] = [
@@ -24,8 +25,11 @@ pub(super) async fn receive_sample_emails(
 ) -> Result<(), SingleServerError> {
     let deps = &server.gateway_deps;
     for (source, triage) in SAMPLE_EMAILS {
-        let email = RawEmail::from_bytes(source.into());
-        let receipt = deps.courier.incoming_email.receive_email(&demo.site.id, email).await?;
+        let receive = || {
+            let email = RawEmail::from_bytes(source.into());
+            deps.courier.incoming_email.receive_email(&demo.site.id, email)
+        };
+        let receipt = retry_during_start(receive).await?;
         let (EmailReceipt::Started(conversation), Some((name, tag))) = (receipt, triage) else {
             continue;
         };
@@ -47,7 +51,8 @@ pub(super) async fn receive_sample_emails(
         let assign = (Origin::System, Command::AssignInTurn { assignee: agent.to_participant() });
         let add_tag = Command::ChangeTags { add: vec![tag.into()], remove: Vec::new() };
         for (origin, command) in [assign, (Origin::Client(agent), add_tag)] {
-            deps.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
+            let envelope = CommandEnvelope { conversation, origin, command };
+            retry_during_start(|| deps.sessions.submit_command(envelope.clone())).await?;
         }
     }
     Ok(())
