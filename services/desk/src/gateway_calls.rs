@@ -33,7 +33,8 @@ pub(crate) struct DeskApiService {
 
 impl DeskApiService {
     fn calls_at(&self, now: Timestamp) -> VoiceCallKeeper<'_> {
-        VoiceCallKeeper { desk: &self.deps.desk, sessions: &*self.deps.sessions, now }
+        let reachability = self.deps.clock.reachability_at(now);
+        VoiceCallKeeper { desk: &self.deps.desk, sessions: &*self.deps.sessions, reachability, now }
     }
 }
 

@@ -13,7 +13,7 @@ use uuid::Uuid;
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 /// Every command applies the due timeouts. After one this recent, the next is awaited as long.
 const NEXT_COMMAND_WAIT: Duration = Duration::from_millis(250);
-/// Interval of checking whether the clock was set back.
+/// Interval of checking whether the clock was set back, or an outage has ended.
 const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Runs until the group ends or the task is aborted.
@@ -39,7 +39,7 @@ pub(crate) async fn expire_agents_and_reservations(group: PresenceGroup, clock: 
 
         tokio::select! {
             () = sleep => {}
-            () = wait_until_clock_is_set_back(&group, &*clock) => {}
+            () = wait_until_deadlines_must_move(&group, &*clock) => {}
             changed = deadline.changed() => match changed {
                 Ok(()) => continue,
                 Err(_) => return,
@@ -64,9 +64,12 @@ pub(crate) async fn expire_agents_and_reservations(group: PresenceGroup, clock: 
     }
 }
 
-/// The deadlines follow the clock only with the next command, and on a quiet day none may come.
-async fn wait_until_clock_is_set_back(group: &PresenceGroup, clock: &dyn Clock) {
-    while !group.read_local_state(|state| state.latest_time().is_far_ahead_of(clock.now())) {
+/// The deadlines follow a clock that was set back, or the end of an outage, only with the next
+/// command, and on a quiet day none may come.
+async fn wait_until_deadlines_must_move(group: &PresenceGroup, clock: &dyn Clock) {
+    while !group.read_local_state(|state| state.latest_time().is_far_ahead_of(clock.now()))
+        && !group.has_due_renewals()
+    {
         tokio::time::sleep(CLOCK_CHECK_INTERVAL).await;
     }
 }

@@ -15,6 +15,7 @@ mod expiry;
 mod metrics;
 mod placement_loop;
 mod raft;
+mod reachability;
 mod service;
 mod settings;
 

@@ -3,40 +3,55 @@
 
 use super::error::PresenceStartError;
 use super::metrics::{self, ProposalOutcome};
-use super::{agent_metrics, expiry, placement_loop, settings::PresenceSettings};
+use super::{agent_metrics, expiry, placement_loop, reachability, settings::PresenceSettings};
 use crate::raft::{PresenceGroup, RaftTransport, VoterDisk};
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AgentId, Epoch, NodeId, SiteId};
 use frontdesk_core::presence::{AgentKey, AgentView, NodeRole, PresenceAction, PresenceReply};
+use frontdesk_core::silence::ReachabilityTracker;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::presence::{Presence, PresenceChange};
 use frontdesk_rpc::api::proposal_sender::ProposalSender;
 use frontdesk_runtime::clock::Clock;
-use frontdesk_runtime::{Supervisor, with_clone};
+use frontdesk_runtime::{ReachabilityWatch, Supervisor, with_clone};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use std::sync::Arc;
 use tokio::sync::broadcast;
 
+/// The only voter needs nobody else, so a start that is late is usually just on a busy machine.
+const MAX_READY_WAITS: u32 = 20;
+
 /// The presence role of this process. `shutdown` stops it.
 pub struct PresenceService {
     group: PresenceGroup,
     proposals: ProposalSender,
+    reachability: ReachabilityWatch,
     /// Expiry, metrics, placement and the watch over the disk. They must be stopped before the group.
     tasks: Supervisor,
 }
 
 impl PresenceService {
-    /// Opens the group and waits until it has a leader.
+    /// Opens the group of one machine, and waits until its voter has elected itself.
     pub async fn start_and_wait_for_leader(
         settings: &PresenceSettings,
         transport: Arc<dyn RaftTransport>,
         clock: Arc<dyn Clock>,
     ) -> Result<Arc<Self>, PresenceStartError> {
         let presence = Self::start_without_waiting_for_leader(settings, transport, clock).await?;
-        if let Err(error) = presence.group.wait_until_ready(settings.ready_timeout()).await {
+        let group = &presence.group;
+        let mut ready = group.wait_until_ready(settings.ready_timeout()).await;
+        for _ in 1..MAX_READY_WAITS {
+            if ready.is_ok() || !group.is_running() {
+                break;
+            }
+            tracing::info!("the presence log is still being read, waiting");
+            ready = group.wait_until_ready(settings.ready_timeout()).await;
+        }
+
+        if let Err(error) = ready {
             presence.shutdown().await;
             return Err(PresenceStartError::NotReady(error));
         }
@@ -67,6 +82,12 @@ impl PresenceService {
         clock: Arc<dyn Clock>,
     ) -> BoxFuture<'_, Result<Arc<Self>, PresenceStartError>> {
         async move {
+            // A new leader of a cluster needs some seconds to find the gateways that have died.
+            let reachability = match settings.node_ttl() {
+                Some(_) => ReachabilityWatch::new(ReachabilityTracker::AFTER_OUTAGE),
+                None => ReachabilityWatch::default(),
+            };
+            let clock = reachability.attach_to(clock);
             let group = PresenceGroup::open_voter(
                 settings.group_settings(),
                 disk,
@@ -78,9 +99,9 @@ impl PresenceService {
             .await
             .map_err(PresenceStartError::OpenFailed)?;
 
-            let tasks = start_group_tasks(&group, clock, settings);
+            let tasks = start_group_tasks(&group, clock, &reachability, settings);
             let proposals = ProposalSender::start(Arc::new(group.clone()));
-            Ok(Arc::new(Self { group, proposals, tasks }))
+            Ok(Arc::new(Self { group, proposals, reachability, tasks }))
         }
         .boxed()
     }
@@ -88,6 +109,12 @@ impl PresenceService {
     /// The voter, for the receiving end of a transport and for readiness checks.
     pub fn presence_group(&self) -> &PresenceGroup {
         &self.group
+    }
+
+    /// On one machine the caller must confirm the service here, or no grace period ends. The leader
+    /// of a cluster does that itself.
+    pub fn reachability_watch(&self) -> &ReachabilityWatch {
+        &self.reachability
     }
 
     /// Adds a node of this process to a role. This removes everything that belongs to an older
@@ -152,10 +179,11 @@ impl PresenceService {
 fn start_group_tasks(
     group: &PresenceGroup,
     clock: Arc<dyn Clock>,
+    watch: &ReachabilityWatch,
     settings: &PresenceSettings,
 ) -> Supervisor {
     let tasks = Supervisor::new();
-    let with_clock = (group.clone(), clock);
+    let with_clock = (group.clone(), clock.clone());
 
     tasks.spawn_restarting(
         "presence.expiry",
@@ -172,6 +200,7 @@ fn start_group_tasks(
         with_clone(group, PresenceGroup::hand_over_while_disk_fails),
     );
     if let Some(ttl) = settings.node_ttl() {
+        tasks.spawn_job(reachability::confirmation_job(group.clone(), watch.clone(), clock));
         tasks.spawn_restarting(
             "presence.placement",
             with_clone(&with_clock, move |(group, clock)| {

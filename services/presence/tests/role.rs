@@ -59,7 +59,17 @@ impl PresenceFixture {
         let router = Arc::new(LocalRouter::default());
         let service =
             PresenceService::start_and_wait_for_leader(&settings, router, clock.clone()).await;
-        Self { service: service.expect("cannot start presence"), clock, folder }
+        let service = service.expect("cannot start presence");
+        service.reachability_watch().confirm_service(clock.now());
+        Self { service, clock, folder }
+    }
+
+    /// Lets time pass in which the agent could connect.
+    fn serve_for(&self, seconds: u64) {
+        for _ in 0..seconds {
+            self.clock.advance(Millis::from_secs(1));
+            self.service.reachability_watch().confirm_service(self.clock.now());
+        }
     }
 
     async fn bring_agent_online(&self, capacity: u32) -> AgentView {
@@ -170,9 +180,36 @@ async fn agent_without_gateway_goes_offline_after_grace_period() {
     fixture.service.propose_action_or_fail(remove).await.unwrap();
     let disconnected = wait_for_agent_change(&mut changes, |a| a.gateways.is_empty()).await;
     assert_eq!(disconnected.status, AgentStatus::Online);
-    fixture.clock.advance(Millis::from_secs(30));
+    fixture.serve_for(30);
     let offline = wait_for_agent_change(&mut changes, |a| a.status == AgentStatus::Offline).await;
     assert_eq!(offline.status_since, START + Millis::from_secs(30));
+    fixture.service.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn grace_period_begins_again_after_a_stop_without_any_gateway() {
+    let fixture = PresenceFixture::start().await;
+    fixture.bring_agent_online(3).await;
+    let remove = PresenceAction::RemoveNode { node: gateway_id(1) };
+    fixture.service.propose_action_or_fail(remove).await.unwrap();
+    fixture.service.shutdown().await;
+    fixture.clock.advance(Millis::from_mins(5));
+
+    let fixture = PresenceFixture::start_in_folder(fixture.folder, fixture.clock).await;
+    fixture.join_node(2, NodeRole::Sessions).await;
+    fixture.clock.advance(Millis::from_mins(5));
+    fixture.join_node(2, NodeRole::Gateway).await;
+
+    // Each command applies the deadlines that are due. The first 5 s still count as the outage.
+    let status_after = async |seconds| {
+        fixture.serve_for(seconds);
+        fixture.service.propose_action_or_fail(PresenceAction::Expire).await.unwrap();
+        fixture.read_agent().await.status
+    };
+    assert_eq!(status_after(1).await, AgentStatus::Online);
+    assert_eq!(status_after(35).await, AgentStatus::Online);
+    assert_eq!(status_after(29).await, AgentStatus::Online);
+    assert_eq!(status_after(1).await, AgentStatus::Offline);
     fixture.service.shutdown().await;
 }
 
@@ -248,7 +285,7 @@ async fn restart_keeps_agents_and_raises_epochs() {
     let view = fixture.read_agent().await;
     assert_eq!((view.used_slots, view.gateways.len()), (1, 0));
     let mut changes = fixture.service.subscribe_presence_changes();
-    fixture.clock.advance(Millis::from_secs(30));
+    fixture.serve_for(30);
     wait_for_agent_change(&mut changes, |a| a.status == AgentStatus::Offline && a.used_slots == 1)
         .await;
     let stale = fixture.service.join_node(gateway_id(1), NodeRole::Gateway).await;

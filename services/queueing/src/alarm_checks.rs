@@ -5,6 +5,7 @@ use crate::site_state::SiteState;
 use frontdesk_core::conversation::AlarmInputs;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::queue::{DueAction, QueueAlarmSettings};
+use frontdesk_core::silence::Reachability;
 use frontdesk_core::time::Timestamp;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -26,6 +27,7 @@ impl SiteState {
 
     pub(crate) fn take_due_actions(
         &mut self,
+        reachability: Reachability,
         now: Timestamp,
         max_conversations: usize,
     ) -> Vec<(ConversationId, Vec<DueAction>)> {
@@ -33,14 +35,18 @@ impl SiteState {
         let due_actions = alarm_schedule.take_due_actions(
             now,
             max_conversations,
-            |inputs| self.queue_alarm_settings(inputs),
+            |inputs| self.queue_alarm_settings(inputs, reachability),
             |agent| self.find_agent(agent).is_some_and(|view| view.is_online()),
         );
         self.alarm_schedule = alarm_schedule;
         due_actions
     }
 
-    fn queue_alarm_settings(&self, inputs: &AlarmInputs) -> Option<QueueAlarmSettings<'_>> {
+    fn queue_alarm_settings(
+        &self,
+        inputs: &AlarmInputs,
+        reachability: Reachability,
+    ) -> Option<QueueAlarmSettings<'_>> {
         let config = self.queue_config(&inputs.queue)?;
         let tickets = &self.config.as_ref()?.tickets;
         let target = tickets.answer_target(inputs.priority_minutes, config.answer_within);
@@ -49,6 +55,7 @@ impl SiteState {
             visitor_gone_after: config.visitor_gone_after,
             return_transfer_after: config.return_transfer_after,
             hours: self.opening_hours(config),
+            reachability,
         })
     }
 }

@@ -50,12 +50,14 @@ impl SiteGroup {
     fn run_due_alarm_checks(&mut self) {
         let now = Instant::now();
         let timestamp = self.now();
+        let reachability = self.clock.reachability_at(timestamp);
         let is_due = |site: &SiteState| site.next_alarm_check.is_some_and(|at| at <= now);
         for (id, site) in self.sites.iter_mut().filter(|(_, site)| is_due(site)) {
             let free_capacity = self.due_actions.free_capacity(id);
             // Alarms without free capacity are checked again when a running one finishes.
             site.next_alarm_check = None;
-            for (conversation, due_actions) in site.take_due_actions(timestamp, free_capacity) {
+            let due = site.take_due_actions(reachability, timestamp, free_capacity);
+            for (conversation, due_actions) in due {
                 self.due_actions.start_due_actions(id, conversation, due_actions);
             }
             if self.due_actions.free_capacity(id) > 0 {

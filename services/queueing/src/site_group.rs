@@ -74,7 +74,7 @@ pub(crate) struct SiteGroup {
     pub(crate) unserved_commands: UnservedCommandSender,
     pub(crate) due_actions: DueActionRunner,
     owned_shards: ShardOwnership,
-    clock: Arc<dyn Clock>,
+    pub(crate) clock: Arc<dyn Clock>,
 }
 
 impl SiteGroup {
@@ -346,10 +346,11 @@ impl SiteGroup {
     pub(crate) fn run_due_unserved_checks(&mut self) {
         let now = Instant::now();
         let timestamp = self.now();
+        let reachability = self.clock.reachability_at(timestamp);
         let is_due = |site: &SiteState| site.next_unserved_check.is_some_and(|at| at <= now);
         for (id, site) in self.sites.iter_mut().filter(|(_, site)| is_due(site)) {
             let started_at = Instant::now();
-            let unserved = site.find_unserved_conversations(timestamp);
+            let unserved = site.find_unserved_conversations(reachability, timestamp);
             site.min_unserved_check_interval = started_at.elapsed() * CHECK_PAUSE_FACTOR;
             site.next_unserved_check = unserved.next_check_at.map(|due| {
                 let wait = due.since(timestamp).to_duration();

@@ -16,6 +16,7 @@ use frontdesk_core::limits::offer_pace::OfferPace;
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::queue::{PriorityAndWeight, WaitingConversation};
+use frontdesk_core::silence::Reachability;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::api::routing::RoutingExplanation;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -121,13 +122,17 @@ impl SiteAgentMatcher {
         agent_views: &AgentViews,
         conversations: &mut RoutedConversations,
         operations: &OperationRunner,
+        reachability: Reachability,
         now: Timestamp,
     ) -> (Vec<OfferPlan>, bool) {
         let site = &config.id;
         let Some(max_offers) = self.find_max_offers(site, now) else { return (vec![], false) };
-        let requests = self.build_match_requests(config, conversations, operations, now);
+        let mut requests = self.build_match_requests(config, conversations, operations, now);
         if requests.is_empty() {
             return (vec![], false);
+        }
+        for request in &mut requests {
+            request.entry.extend_transfer_after_outage(reachability);
         }
 
         let started_at = Instant::now();

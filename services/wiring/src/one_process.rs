@@ -1,5 +1,6 @@
 //! Starts all roles in one process, in the order in which they need each other.
 
+use crate::start_retries::retry_during_start;
 use crate::wiring::Wiring;
 use frontdesk_assistant::BuiltInModel;
 use frontdesk_core::ids::NodeId;
@@ -58,18 +59,20 @@ pub struct AllRoles {
     pub desk: Arc<StandaloneDesk>,
 }
 
-/// Activates the newest data format, so make the backup for a rollback before.
+/// Activates the newest data format, so make the backup for a rollback before. No silence timer
+/// ends until the caller has called `Wiring::start_silence_timers`.
 pub async fn start_all_roles(
     settings: RoleSettings<'_>,
     parts: OneProcessParts,
 ) -> Result<(Wiring, AllRoles), OneProcessError> {
     let OneProcessParts { node, presence, journal, database, files, model, clock } = parts;
-    presence.join_node(node.clone(), NodeRole::Gateway).await?;
-    presence.join_node(node.clone(), NodeRole::Sessions).await?;
-    presence.activate_newest_format().await?;
-    let shards = presence.assign_all_conversation_shards(node.clone()).await?;
+    retry_during_start(|| presence.join_node(node.clone(), NodeRole::Gateway)).await?;
+    retry_during_start(|| presence.join_node(node.clone(), NodeRole::Sessions)).await?;
+    retry_during_start(|| presence.activate_newest_format()).await?;
+    let shards =
+        retry_during_start(|| presence.assign_all_conversation_shards(node.clone())).await?;
 
-    let mut wiring = Wiring::new(node, clock);
+    let mut wiring = Wiring::new(node, clock, presence.reachability_watch().clone());
     let desk = Arc::new(StandaloneDesk::new(database.clone(), settings.desk).await?);
     desk.remove_restored_access().await?;
     wiring.peers.desk = Some(desk.clone());

@@ -1,8 +1,9 @@
-//! Tests agents who disconnect or use two devices.
+//! Tests agents who disconnect, use two devices, or wait for a server that has stopped.
 
 use crate::server::features::{wait_for_queue_position, wait_until_queued};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{AgentStatus, ConversationPhase, QueuedReason};
+use frontdesk_tests::fake_clock::FakeClock;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use std::time::Duration;
 
@@ -79,4 +80,42 @@ async fn accepting_an_offer_on_two_devices_assigns_once() {
     desktop.send_message(&id, "Hi").await;
     phone.wait_for_message("Hi").await;
     visitor.wait_for_message("Hi").await;
+}
+
+/// The clock skips the hour for which the server is stopped.
+async fn check_chats_go_on_after(stop: fn(&mut TestServer)) {
+    let clock = FakeClock::with_error(0);
+    let mut server = ServerOptions::default().with_clock(&clock).start_server().await;
+    server.apply_document("away_after_missed: 1\nqueues: [{ name: general, offer_timeout: 10m }]");
+    let mut agent = server.connect_online_agent(Transport::WebSocketJson, 0).await;
+    let (_visitor, accepted_id) = server.start_chat(Transport::WebSocketJson, "Hello").await;
+    agent.wait_for_offer_and_accept(&accepted_id).await;
+    let (_other_visitor, offered_id) = server.start_chat(Transport::WebSocketJson, "Hi").await;
+    agent.wait_for_offer(&offered_id).await;
+
+    stop(&mut server);
+    clock.set_error(1);
+    server.start_again().await;
+
+    let token = server.sign_in(&server.agent_account(0)).await.token;
+    let (mut agent, welcome) =
+        server.connect_and_resume(Transport::WebSocketJson, &token, Vec::new()).await;
+    let state = welcome.agent_state.expect("Welcome contains no agent state");
+    assert_eq!((state.status(), state.missed_offers), (AgentStatus::Online, 0));
+
+    // After a missed offer, the agent would be away and get no new one.
+    agent.wait_for_offer_and_accept(&offered_id).await;
+    let chat = agent.subscribe_to_conversation(&accepted_id).await;
+    assert_eq!(chat.phase(), ConversationPhase::Assigned);
+    agent.send_message(&accepted_id, "Sorry for the wait.").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn agent_keeps_status_and_chats_after_a_long_orderly_stop() {
+    check_chats_go_on_after(|server| assert!(server.terminate().success())).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn agent_keeps_status_and_chats_long_after_a_crash() {
+    check_chats_go_on_after(TestServer::kill).await;
 }

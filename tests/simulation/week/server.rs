@@ -95,6 +95,7 @@ impl ServerDisk {
             "agent_session_hours": 30 * 24,
         }))?;
         let (gateway, router) = Gateway::start_without_listener(settings, deps)?;
+        wiring.start_silence_timers();
         Ok(SimulatedServer { api: Api::new(router), _wiring: wiring, _gateway: gateway })
     }
 

@@ -118,7 +118,9 @@ impl AssignmentRounds<'_> {
         let Versioned { version, value: site } = site;
         let agents = presence.list_recent_agents(self.site).await?;
         let agents = agents.into_iter().map(|agent| (agent.id, agent)).collect();
-        let team = InboxTeam { site, possible_assignees, agents, now: clock.now() };
+        let now = clock.now();
+        let reachability = clock.reachability_at(now);
+        let team = InboxTeam { site, possible_assignees, agents, reachability, now };
 
         let excess = self.assigner.take_excess(self.context.budgets.limits());
         let reached_limits = BTreeSet::from_iter(excess.iter().map(|(_, limit)| *limit));

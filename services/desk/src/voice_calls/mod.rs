@@ -24,6 +24,7 @@ use crate::site_records::SiteRecords;
 use frontdesk_core::conversation::CommandEnvelope;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::{Origin, UserRole};
+use frontdesk_core::silence::Reachability;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_desk_core::voice_calls::{VoiceCallEndReason, VoiceCallReport, VoiceCallState};
@@ -78,7 +79,9 @@ fn abandoned_calls_job(context: FeatureDeps, _: Arc<RelaySettings>) -> Job {
 }
 
 async fn end_abandoned_calls(FeatureDeps { desk, sessions, clock, .. }: FeatureDeps) {
-    let calls = VoiceCallKeeper { desk: &desk, sessions: &*sessions, now: clock.now() };
+    let now = clock.now();
+    let reachability = clock.reachability_at(now);
+    let calls = VoiceCallKeeper { desk: &desk, sessions: &*sessions, reachability, now };
     if let Err(error) = calls.sweep_calls().await {
         tracing::debug!(%error, "failed to end abandoned calls, retrying in a minute");
     }
@@ -87,6 +90,7 @@ async fn end_abandoned_calls(FeatureDeps { desk, sessions, clock, .. }: FeatureD
 pub(crate) struct VoiceCallKeeper<'d> {
     pub(crate) desk: &'d SiteRecords,
     pub(crate) sessions: &'d dyn Sessions,
+    pub(crate) reachability: Reachability,
     pub(crate) now: Timestamp,
 }
 
@@ -99,7 +103,7 @@ impl VoiceCallKeeper<'_> {
     ) -> Result<VoiceCallState, DeskError> {
         let store = &self.desk.store;
         if let Some(earlier) = store.find_open_call(site, id).await? {
-            self.change_call(&earlier.agent.secret, |call| call.end_if_overdue(self.now)).await?;
+            self.change_call(&earlier.agent.secret, |call| self.end_if_overdue(call)).await?;
         }
         if let Some(agent) = new_agent {
             let secrets = [SECRET_CHARACTERS; 2].map(random_characters);
@@ -119,7 +123,7 @@ impl VoiceCallKeeper<'_> {
         let report = parse_report(request)?;
         let apply_report = |call: &mut VoiceCallState| {
             let is_agent = call.agent.secret == secret;
-            call.apply_report(VoiceCallReport { is_agent, ..report }, self.now);
+            call.apply_report(VoiceCallReport { is_agent, ..report }, self.reachability, self.now);
         };
         let mut call = self.change_call(secret, apply_report).await?;
         let site = self.desk.find_site_config(&call.site).await?;
@@ -157,10 +161,14 @@ impl VoiceCallKeeper<'_> {
                 self.record_call_steps(&call).await?;
                 self.desk.store.delete_call(hash_secret(&call.agent.secret)).await?;
             } else {
-                self.change_call(&call.agent.secret, |call| call.end_if_overdue(self.now)).await?;
+                self.change_call(&call.agent.secret, |call| self.end_if_overdue(call)).await?;
             }
         }
         Ok(())
+    }
+
+    fn end_if_overdue(&self, call: &mut VoiceCallState) {
+        call.end_if_overdue(self.reachability, self.now);
     }
 
     async fn change_call(
@@ -237,8 +245,12 @@ mod tests {
             frontdesk_runtime::clock::SystemClock,
         ))
         .sessions;
-        let keeper =
-            VoiceCallKeeper { desk: &api.desk, sessions: &*sessions, now: Timestamp::ZERO };
+        let keeper = VoiceCallKeeper {
+            desk: &api.desk,
+            sessions: &*sessions,
+            reachability: Reachability::ALWAYS,
+            now: Timestamp::ZERO,
+        };
         let id = ConversationId::from_uuid(uuid::Uuid::now_v7());
         let call = keeper.open_call(&site, id, Some((agent, TokenOrigin::default()))).await;
         let report =

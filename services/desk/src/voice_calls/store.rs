@@ -138,7 +138,7 @@ mod tests {
         desk.insert_call(&second).await.unwrap();
         assert!(desk.find_open_call(&site, id).await.unwrap() == Some(first.clone()));
 
-        first.end_if_overdue(first.due_at());
+        first.end_if_overdue(Default::default(), first.due_at());
         assert_eq!(desk.replace_call(&first, 0).await, Ok(true));
         assert_eq!(desk.replace_call(&first, 0).await, Ok(false));
         desk.insert_call(&second).await.unwrap();

@@ -11,6 +11,7 @@
 //! | agents' status, and the owners of shards | `presence` |
 //! | the order of waiting chats, and who gets one | `queue` and `agent_matching` |
 //! | the settings that a site gives the engine | `engine_config` |
+//! | the timers that wait for people, and what an outage does to them | `silence` |
 //! | rate limits and load shedding | `limits` |
 //!
 //! The other modules are the values that these share, such as ids, times and opening hours.
@@ -50,6 +51,7 @@ pub mod queue_config;
 pub mod queue_routes;
 pub mod rules;
 pub mod setting_schema;
+pub mod silence;
 pub mod skills;
 pub mod stable_hash;
 #[cfg(test)]

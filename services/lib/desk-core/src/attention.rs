@@ -17,6 +17,7 @@ use frontdesk_core::ids::{AgentId, QueueId};
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::queue_config::QueueConfig;
+use frontdesk_core::silence::{Reachability, SilenceTimer};
 use frontdesk_core::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -121,6 +122,7 @@ pub(crate) fn find_reason_to_unassign(
     assignee: AssigneeStanding<'_>,
     queue: &QueueConfig,
     cover: QueueCover,
+    reachability: Reachability,
     now: Timestamp,
 ) -> Option<UnassignedReason> {
     let Some(account) = assignee.account else { return Some(UnassignedReason::AccountDisabled) };
@@ -139,17 +141,21 @@ pub(crate) fn find_reason_to_unassign(
     }
 
     let absent_since = assignee.status_since.max(needs.worked_on_at.unwrap_or(Timestamp::ZERO));
-    let is_absent_for =
-        |limit: Option<Millis>| limit.is_some_and(|limit| now.since(absent_since) > limit);
+    let is_absent_for = |timer: SilenceTimer, limit: Option<Millis>| {
+        limit.is_some_and(|limit| now > timer.start(absent_since, limit).earliest_end(reachability))
+    };
     if assignee.is_bot {
-        return is_absent_for(Some(MAX_BOT_ABSENCE)).then_some(UnassignedReason::Away);
+        let is_gone = is_absent_for(SilenceTimer::BotAbsence, Some(MAX_BOT_ABSENCE));
+        return is_gone.then_some(UnassignedReason::Away);
     }
 
     // Away usually means a break, so it counts like Offline only once a target is missed.
     let may_have_left = assignee.status == AgentStatus::Offline || needs.has_missed_target;
-    let is_off_duty =
-        may_have_left && cover == QueueCover::Now && is_absent_for(queue.off_duty_after);
-    let is_gone = (is_off_duty && needs.waits_for_team) || is_absent_for(queue.unassign_after_away);
+    let is_off_duty = may_have_left
+        && cover == QueueCover::Now
+        && is_absent_for(SilenceTimer::OffDuty, queue.off_duty_after);
+    let is_gone = (is_off_duty && needs.waits_for_team)
+        || is_absent_for(SilenceTimer::LongAbsence, queue.unassign_after_away);
     is_gone.then_some(UnassignedReason::Away)
 }
 
@@ -192,7 +198,14 @@ mod tests {
         let account = account.as_ref();
         let assignee =
             AssigneeStanding { account, is_bot: false, status, status_since: Timestamp::ZERO };
-        find_reason_to_unassign(needs, assignee, &queue, cover, at_secs(now_secs))
+        find_reason_to_unassign(
+            needs,
+            assignee,
+            &queue,
+            cover,
+            Reachability::ALWAYS,
+            at_secs(now_secs),
+        )
     }
 
     #[test]

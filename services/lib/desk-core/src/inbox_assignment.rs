@@ -25,6 +25,7 @@ use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::Participant;
 use frontdesk_core::queue::{PriorityAndWeight, WaitingConversation};
 use frontdesk_core::queue_config::QueueConfig;
+use frontdesk_core::silence::Reachability;
 use frontdesk_core::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -40,6 +41,7 @@ pub struct InboxTeam<'t> {
     pub possible_assignees: &'t PossibleAssignees,
     /// Only those who have ever connected.
     pub agents: BTreeMap<AgentId, Arc<AgentView>>,
+    pub reachability: Reachability,
     pub now: Timestamp,
 }
 
@@ -181,7 +183,8 @@ impl InboxAssigner {
                 QueueCover::of_queue(queue, team.possible_assignees, &team.agents)
             });
             let assignee = team.standing_of(agent, self.started_at);
-            match find_reason_to_unassign(entry.needs, assignee, queue, cover, team.now) {
+            let InboxTeam { reachability, now, .. } = *team;
+            match find_reason_to_unassign(entry.needs, assignee, queue, cover, reachability, now) {
                 Some(reason) => commands.push((id, Command::UnassignAbsent { agent, reason })),
                 None => *loads.entry(agent).or_default() += u32::from(takes_turn),
             }
@@ -313,6 +316,7 @@ mod tests {
             site: &site,
             possible_assignees: &[1, 2, 3].map(|id| (agent_id(id), account.clone())).into(),
             agents: agents.map(|agent| (agent.id, Arc::new(agent))).into(),
+            reachability: Reachability::ALWAYS,
             now: at_secs(1_000),
         };
         let mut assigner = InboxAssigner::new(Timestamp::ZERO);

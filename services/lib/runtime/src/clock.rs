@@ -3,6 +3,7 @@
 use crate::supervision::Job;
 use async_trait::async_trait;
 use frontdesk_core::cluster::steady_time::{ClockAdjustment, MAX_CLOCK_DRIFT, SteadyTime};
+use frontdesk_core::silence::Reachability;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_telemetry::metric_catalog;
 use parking_lot::RwLock;
@@ -19,6 +20,12 @@ const MAX_SLEEP: Duration = Duration::from_secs(60);
 #[async_trait]
 pub trait Clock: Send + Sync + 'static {
     fn now(&self) -> Timestamp;
+
+    /// For the timers that measure somebody's silence. Only a clock that a `ReachabilityWatch` is
+    /// attached to knows of outages, and every role gets such a clock.
+    fn reachability_at(&self, _now: Timestamp) -> Reachability {
+        Reachability::ALWAYS
+    }
 
     /// Returns when `now` reaches `at`. Dropping the future is harmless.
     async fn sleep_until(&self, at: Timestamp) {

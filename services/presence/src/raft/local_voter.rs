@@ -9,20 +9,26 @@ use super::{
 };
 use crate::raft::node_liveness::NodeLiveness;
 use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::{PresenceCommand, PresenceReply};
+use frontdesk_core::presence::{
+    GracePlan, GraceRenewal, PresenceAction, PresenceCommand, PresenceReply, RequestId,
+};
+use frontdesk_core::silence::Reachability;
+use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::api::voter::{PresenceProposal, VoterId};
 use frontdesk_runtime::clock::Clock;
 use futures::TryStreamExt as _;
-use openraft::ReadPolicy;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::errors::{
     ClientWriteError, Fatal, ForwardToLeader, LinearizableReadError, RaftError,
 };
 use openraft::raft::WriteOption;
+use openraft::{LogIdOptionExt as _, RaftMetrics, ReadPolicy};
+use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep};
+use uuid::Uuid;
 
 /// Pause before searching for a leader again. An election takes at least 600 ms.
 const LEADER_SEARCH_PAUSE: Duration = Duration::from_millis(50);
@@ -42,6 +48,10 @@ pub(crate) struct LocalVoter {
     /// Allows one membership change at a time, because the same change may be requested twice at
     /// once.
     pub(crate) membership_permit: Semaphore,
+    pub(crate) grace_renewal: Mutex<GraceRenewal>,
+    /// Allows one write with past times at once. If such a write followed a later one, the voters
+    /// would take it for a clock that was set back.
+    pub(crate) renewal_permit: Semaphore,
 }
 
 /// The result of asking one voter.
@@ -71,10 +81,97 @@ impl LocalVoter {
         &self,
         proposals: Vec<PresenceProposal>,
     ) -> Result<AnswerOrNotLeader<Vec<PresenceReply>>, GroupError> {
-        let proposed_at = self.clock.now();
-        let to_command = |(request, action)| PresenceCommand { request, proposed_at, action };
-        let commands: Vec<_> = proposals.into_iter().map(to_command).collect();
+        let now = self.clock.now();
+        if self.may_end_interrupted_grace(now) {
+            return self.propose_after_outage(proposals).await;
+        }
+        self.write_commands(date_proposals(proposals, now)).await
+    }
 
+    /// Whether a command with this time could set an agent offline for our own absence.
+    fn may_end_interrupted_grace(&self, now: Timestamp) -> bool {
+        let reachability = self.clock.reachability_at(now);
+        let needs_whole_log = self.applied_state.read_state(|state| {
+            self.grace_renewal.lock().needs_whole_log(state, reachability, now)
+        });
+        needs_whole_log || self.plan_renewals(reachability, now) != GracePlan::Nothing
+    }
+
+    pub(super) fn plan_renewals(&self, reachability: Reachability, now: Timestamp) -> GracePlan {
+        self.applied_state
+            .read_state(|state| self.grace_renewal.lock().plan_renewals(state, reachability, now))
+    }
+
+    /// Writes the proposals so that they end no interrupted grace period. `GraceRenewal` explains how.
+    async fn propose_after_outage(
+        &self,
+        proposals: Vec<PresenceProposal>,
+    ) -> Result<AnswerOrNotLeader<Vec<PresenceReply>>, GroupError> {
+        let permit = self.renewal_permit.acquire().await.map_err(|_| GroupError::Stopped)?;
+        // The write that had the permit before has usually done the work.
+        if self.may_end_interrupted_grace(self.clock.now()) && !self.apply_whole_log().await? {
+            let leader = self.known_leader().filter(|leader| leader.id != self.id);
+            return Ok(AnswerOrNotLeader::NotLeader(leader));
+        }
+
+        let now = self.clock.now();
+        let reachability = self.clock.reachability_at(now);
+        match self.plan_renewals(reachability, now) {
+            GracePlan::Nothing => {
+                drop(permit);
+                self.write_commands(date_proposals(proposals, now)).await
+            }
+            // The time cannot advance, so these would only fill the log.
+            GracePlan::HoldTime(_)
+                if proposals.iter().all(|(_, action)| *action == PresenceAction::Expire) =>
+            {
+                Ok(AnswerOrNotLeader::Answered(vec![PresenceReply::Done; proposals.len()]))
+            }
+            GracePlan::HoldTime(held) => self.write_commands(date_proposals(proposals, held)).await,
+            GracePlan::Renew(renewals) => {
+                let renewal_count = renewals.len();
+                let mut commands = Vec::new();
+                for (proposed_at, action) in renewals {
+                    let request = RequestId::from_uuid(Uuid::now_v7());
+                    commands.push(PresenceCommand { request, proposed_at, action });
+                }
+                commands.extend(date_proposals(proposals, now));
+
+                let mut answer = self.write_commands(commands).await?;
+                if let AnswerOrNotLeader::Answered(replies) = &mut answer {
+                    replies.drain(..renewal_count);
+                    self.grace_renewal.lock().record_written_plan(reachability, now);
+                }
+                Ok(answer)
+            }
+        }
+    }
+
+    /// Waits until the state includes every entry that this voter has been given so far. Returns
+    /// false if it is not the leader.
+    async fn apply_whole_log(&self) -> Result<bool, GroupError> {
+        // Unlike the metrics, this request is answered only after all earlier writes were appended.
+        let read = self.raft.with_raft_state(|state| {
+            (state.server_state.is_leader(), state.log_ids.last().map(|last| last.index()))
+        });
+        let (is_leader, last_index) = read.await.map_err(fatal_to_group_error)?;
+        if !is_leader {
+            return Ok(false);
+        }
+
+        let is_applied =
+            |metrics: &RaftMetrics<TypeConfig>| metrics.last_applied.index() >= last_index;
+        let deadline = self.settings.request_timeout;
+        let wait = self.raft.wait(Some(deadline));
+        let waiting =
+            wait.metrics(|metrics| is_applied(metrics) || !metrics.state.is_leader(), "whole log");
+        Ok(is_applied(&waiting.await.map_err(|_| GroupError::Timeout(deadline))?))
+    }
+
+    async fn write_commands(
+        &self,
+        commands: Vec<PresenceCommand>,
+    ) -> Result<AnswerOrNotLeader<Vec<PresenceReply>>, GroupError> {
         let writing = self.raft.client_write_many(commands, WriteOption::default());
         let results = writing.await.map_err(fatal_to_group_error)?;
         let results: Vec<_> = results.try_collect().await.map_err(fatal_to_group_error)?;
@@ -194,6 +291,14 @@ impl LocalVoter {
             }
         }
     }
+}
+
+fn date_proposals(
+    proposals: Vec<PresenceProposal>,
+    proposed_at: Timestamp,
+) -> Vec<PresenceCommand> {
+    let to_command = |(request, action)| PresenceCommand { request, proposed_at, action };
+    proposals.into_iter().map(to_command).collect()
 }
 
 fn not_leader_from_forward<T>(forward: ForwardToLeader<TypeConfig>) -> AnswerOrNotLeader<T> {

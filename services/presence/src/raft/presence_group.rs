@@ -14,7 +14,7 @@ use super::{
 };
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{
-    FoundingProgress, PresenceAction, PresenceReply, PresenceState, RequestId,
+    FoundingProgress, GracePlan, PresenceAction, PresenceReply, PresenceState, RequestId,
 };
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::api::presence::PresenceChange;
@@ -101,6 +101,8 @@ impl PresenceGroup {
                 clock,
                 liveness,
                 membership_permit: Semaphore::new(1),
+                grace_renewal: Default::default(),
+                renewal_permit: Semaphore::new(1),
             };
 
             let inner = Arc::new(PresenceGroupInner {
@@ -224,6 +226,13 @@ impl PresenceGroup {
         let now = Instant::now();
         liveness.discount_own_pause(now);
         liveness.silent_nodes(&members, ttl, now)
+    }
+
+    /// Whether the next command would renew grace periods that an outage has interrupted.
+    pub(crate) fn has_due_renewals(&self) -> bool {
+        let voter = &self.inner.voter;
+        let now = voter.clock.now();
+        matches!(voter.plan_renewals(voter.clock.reachability_at(now), now), GracePlan::Renew(_))
     }
 
     /// The group's status as this voter knows it.

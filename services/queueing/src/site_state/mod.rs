@@ -15,6 +15,7 @@ use frontdesk_core::queue::{
 };
 use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::rules::AlarmTime;
+use frontdesk_core::silence::Reachability;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::api::queueing::{QueueKey, QueueView};
 use std::collections::{BTreeMap, HashMap};
@@ -125,7 +126,11 @@ impl SiteState {
     }
 
     /// Finds the conversations that the queues do not serve at this time.
-    pub(crate) fn find_unserved_conversations(&self, now: Timestamp) -> UnservedCheckResult {
+    pub(crate) fn find_unserved_conversations(
+        &self,
+        reachability: Reachability,
+        now: Timestamp,
+    ) -> UnservedCheckResult {
         let mut result = UnservedCheckResult::default();
         let queues = self.config.iter().flat_map(|config| &config.queues);
         let is_limited = |queue: &&QueueConfig| {
@@ -139,7 +144,8 @@ impl SiteState {
             }
 
             let hours = self.opening_hours(queue);
-            let unserved = self.queues.find_unserved(&queue.id, &queue.limits, hours, now);
+            let unserved =
+                self.queues.find_unserved(&queue.id, &queue.limits, hours, reachability, now);
             let next_change = hours.and_then(|hours| match hours.opening_state(now) {
                 OpeningState::Open { until } | OpeningState::Closed { until } => until,
             });

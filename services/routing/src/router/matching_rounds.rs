@@ -74,6 +74,7 @@ impl Router {
             &self.agent_views,
             &mut self.conversations,
             &self.operations,
+            self.saga.deps().clock.reachability_at(now),
             now,
         );
 

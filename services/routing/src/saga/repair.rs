@@ -5,7 +5,9 @@ use crate::agent_views::has_active_reservation;
 use crate::calls;
 use crate::metrics::{self, OfferResult};
 use crate::routed_conversations::HeldCapacity;
-use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary, OfferOutcome};
+use frontdesk_core::conversation::{
+    Command, ConversationPhase, ConversationSummary, Offer, OfferOutcome,
+};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::time::Millis;
@@ -121,17 +123,36 @@ impl SagaRunner {
 
         match &summary.phase {
             ConversationPhase::Offered(open) if open.has_expired(self.now()) => {
-                metrics::count_offer_result(OfferResult::Expired);
-                let offer = open.id;
-                let outcome = OfferOutcome::Expired;
-                let reason = Arc::from("");
-                let command = Command::EndOffer { offer, outcome, reason };
-                self.apply_command(conversation, command).await.map(AgentRepairResult::OfferMissed)
+                self.end_expired_offer(summary, open).await
             }
             ConversationPhase::Assigned { .. } if !has_active_reservation(&view, conversation) => {
                 self.restore_reservation(summary, &view).await
             }
             _ => Ok(AgentRepairResult::Unchanged),
+        }
+    }
+
+    /// An offer that an outage has interrupted is withdrawn, so its agent may get it again at once.
+    async fn end_expired_offer(
+        &self,
+        summary: &ConversationSummary,
+        offer: &Offer,
+    ) -> Result<AgentRepairResult, ApiError> {
+        let config = self.fetch_site_config(&summary.site).await.ok();
+        let queue = config.as_ref().and_then(|config| config.queue_or_default(&summary.queue));
+        let timeout = queue.map_or(Millis::ZERO, |queue| queue.offer_timeout);
+        let end_as = |outcome| {
+            let command = Command::EndOffer { offer: offer.id, outcome, reason: Arc::from("") };
+            self.apply_command(summary.id, command)
+        };
+
+        let now = self.now();
+        if offer.is_missed(timeout, self.deps.clock.reachability_at(now), now) {
+            metrics::count_offer_result(OfferResult::Expired);
+            end_as(OfferOutcome::Expired).await.map(AgentRepairResult::OfferMissed)
+        } else {
+            metrics::count_offer_result(OfferResult::Withdrawn);
+            end_as(OfferOutcome::Withdrawn).await.map(AgentRepairResult::AgentRemoved)
         }
     }
 

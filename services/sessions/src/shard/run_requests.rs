@@ -18,6 +18,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
+use frontdesk_core::silence::Reachability;
 use frontdesk_core::tickets::ConversationReference;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
@@ -152,11 +153,12 @@ impl Shard {
             }
             ShardRequest::Command(mut pending_command) => {
                 let trace = pending_command.end_mailbox_span();
+                let reachability = self.deps.clock.reachability_at(now);
                 let result = apply_command(
                     active,
                     (&mut pending_command, trace),
                     &mut self.deps.site_rules,
-                    self.visitor_presence.find_start_of_absence(id),
+                    (self.visitor_presence.find_start_of_absence(id), reachability),
                     now,
                     &mut self.spare_boxes,
                     &mut self.event_encoder,
@@ -272,7 +274,7 @@ fn apply_command(
     active: &mut ActiveConversation,
     (pending_command, trace): (&mut PendingCommand, Option<TraceContext>),
     site_rules: &mut SiteRulesReader,
-    visitor_left_at: Option<Timestamp>,
+    (visitor_left_at, reachability): (Option<Timestamp>, Reachability),
     now: Timestamp,
     spare_boxes: &mut UncommittedPool,
     encoder: &mut EventEncoder,
@@ -302,6 +304,7 @@ fn apply_command(
             &envelope.command,
             rules,
             visitor_left_at,
+            reachability,
             now,
         )?,
         None => {

@@ -23,6 +23,7 @@ use crate::principal::{
 };
 use crate::protocol_limits::MAX_NAME_CHARS;
 use crate::rules::{ReplyLimits, RuleEngine};
+use crate::silence::Reachability;
 use crate::text::cut_to_bytes;
 use crate::tickets::ConversationReference;
 use crate::time::{Millis, Timestamp};
@@ -107,20 +108,24 @@ impl Conversation {
         self.apply_with_rules(origin, command, None, now)
     }
 
-    /// `apply_with_rules` for the owner, who knows whether the visitor has closed the page. That is no
-    /// event, so it lasts only for this command and never reaches a snapshot.
+    /// `apply_with_rules` for the owner, who knows whether the visitor has closed the page, and
+    /// since when we can be reached. Neither is an event, so they last only for this command and
+    /// never reach a snapshot.
     pub fn apply_as_owner(
         &mut self,
         origin: &Origin,
         command: &Command,
         rules: Option<&RuleEngine>,
         visitor_left_at: Option<Timestamp>,
+        reachability: Reachability,
         now: Timestamp,
     ) -> Result<AppliedCommand, CommandError> {
         let absence = visitor_left_at.map(|since| VisitorConnection::Disconnected { since });
         self.alarms.set_visitor_connection(absence);
+        self.reachability = reachability;
         let applied = self.apply_with_rules(origin, command, rules, now);
         self.alarms.set_visitor_connection(None);
+        self.reachability = Reachability::ALWAYS;
         applied
     }
 

@@ -26,6 +26,7 @@ use crate::conversation::values::{MessageDelivery, OPENING_MESSAGE_SEQ, SUBJECT_
 use crate::ids::{AgentId, ConversationId, QueueId, Seq, SiteId, VisitorId};
 use crate::principal::{Audience, Participant};
 use crate::rules::{ResolvingSide, RuleFacts};
+use crate::silence::Reachability;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -46,6 +47,9 @@ pub struct Conversation {
     pub(super) links: Links,
     pub(super) alarms: Alarms,
     pub(super) automation: AutomationState,
+    /// Set only during `apply_as_owner`.
+    #[serde(skip)]
+    pub(super) reachability: Reachability,
 }
 
 impl Conversation {
@@ -66,6 +70,7 @@ impl Conversation {
             links: Links::default(),
             alarms: Alarms::begin_at(event),
             automation: AutomationState::default(),
+            reachability: Reachability::ALWAYS,
         })
     }
 

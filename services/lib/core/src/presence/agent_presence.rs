@@ -11,6 +11,7 @@ use super::limits::{
 };
 use super::rejection::PresenceRejection;
 use crate::ids::{ConnectionId, ConversationId, NodeId};
+use crate::silence::{Silence, SilenceTimer};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -85,6 +86,20 @@ impl AgentPresence {
         deadlines.chain(self.grace_until).min()
     }
 
+    fn grace_length(&self) -> Millis {
+        if self.view.on_call { ON_CALL_GRACE } else { DISCONNECT_GRACE }
+    }
+
+    /// The running grace period, and its stored end.
+    pub(super) fn grace_period(&self) -> Option<(Silence, Timestamp)> {
+        let end = self.grace_until?;
+        Some((SilenceTimer::AgentConnection.ending_at(end, self.grace_length()), end))
+    }
+
+    pub(super) fn gateway_of_connection(&self, connection: ConnectionId) -> Option<&NodeId> {
+        self.connections.iter().find(|(_, id)| *id == connection).map(|(gateway, _)| gateway)
+    }
+
     /// Adds a connection. The status `Offline` becomes `Away`; any other stays.
     pub(super) fn add_connection(
         &mut self,
@@ -123,8 +138,7 @@ impl AgentPresence {
             return;
         }
         if self.connections.is_empty() && self.view.status != AgentStatus::Offline {
-            let grace = if self.view.on_call { ON_CALL_GRACE } else { DISCONNECT_GRACE };
-            self.grace_until = Some(now + grace);
+            self.grace_until = Some(now + self.grace_length());
         }
         self.update_derived_fields();
     }

@@ -65,6 +65,9 @@ impl NodeRole {
     /// The roles that own shards.
     pub const SHARDED: [Self; 4] = [Self::Sessions, Self::Queueing, Self::Routing, Self::Courier];
 
+    /// A client cannot open a connection and write while one of these has no node.
+    pub const NEEDED_BY_CLIENTS: [Self; 3] = [Self::Gateway, Self::Sessions, Self::Desk];
+
     /// The stored name.
     pub fn as_str(self) -> &'static str {
         self.into()

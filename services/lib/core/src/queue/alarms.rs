@@ -5,6 +5,7 @@ use crate::conversation::{AlarmInputs, ConversationPhaseKind, ConversationSummar
 use crate::ids::AgentId;
 use crate::opening_hours::OpeningHours;
 use crate::rules::{AlarmKind, AlarmTime};
+use crate::silence::{Reachability, SilenceTimer};
 use crate::time::{Millis, Timestamp};
 
 /// Time between two checks whether the agent who transferred a conversation is available.
@@ -22,6 +23,7 @@ pub struct QueueAlarmSettings<'a> {
     pub return_transfer_after: Option<Millis>,
     /// `None`: always open.
     pub hours: Option<&'a OpeningHours>,
+    pub reachability: Reachability,
 }
 
 /// The last observed state of one conversation.
@@ -153,6 +155,13 @@ impl AlarmAssessor<'_> {
         let mut due_at = since + self.settings.visitor_gone_after;
         if quiet_since.is_none() {
             due_at = due_at - Millis::new(due_at.as_millis() % VISITOR_CHECK_STEP_MS);
+        } else {
+            // An owner may take over some time after an outage, and then dates the absence from its
+            // takeover. So the visitor's last action decides whether the outage lies in between.
+            let last_action_at = self.inputs.alarm_tracker.last_visitor_action_at;
+            let silence = SilenceTimer::VisitorConnection
+                .start(last_action_at, self.settings.visitor_gone_after);
+            due_at = due_at.max(silence.earliest_end(self.settings.reachability));
         }
 
         let action = match quiet_since.filter(|_| checked_at >= Some(due_at)) {
@@ -168,7 +177,8 @@ impl AlarmAssessor<'_> {
         else {
             return;
         };
-        let due_at = transfer.at + after;
+        let silence = SilenceTimer::TransferReturn.start(transfer.at, after);
+        let due_at = silence.earliest_end(self.settings.reachability);
         if self.inputs.phase != ConversationPhaseKind::Waiting {
             return;
         }

@@ -12,6 +12,7 @@ use crate::conversation::{
 use crate::ids::{ConversationId, Seq};
 use crate::opening_hours::OpeningHours;
 use crate::rules::{AlarmKind, AlarmTime};
+use crate::silence::Reachability;
 use crate::time::{Millis, Timestamp};
 use proptest::prelude::*;
 
@@ -24,7 +25,13 @@ fn alarm_time(kind: AlarmKind, after: u64) -> AlarmTime {
 fn alarm_settings(alarms: &[AlarmTime]) -> QueueAlarmSettings<'_> {
     let visitor_gone_after = Millis::from_secs(NEVER_SECS);
     let return_transfer_after = Some(Millis::from_secs(120));
-    QueueAlarmSettings { alarms, visitor_gone_after, return_transfer_after, hours: None }
+    QueueAlarmSettings {
+        alarms,
+        visitor_gone_after,
+        return_transfer_after,
+        hours: None,
+        reachability: Reachability::ALWAYS,
+    }
 }
 
 fn asked_at(since: Timestamp) -> Request {

@@ -9,6 +9,7 @@ use crate::conversation::{ContactStatus, QueuedReason, UnservedAction, UnservedR
 use crate::ids::{ConversationId, QueueId};
 use crate::opening_hours::{OpeningHours, OpeningState, open_time_since};
 use crate::setting_schema::{DurationOrNever, OptionalDuration};
+use crate::silence::{Reachability, SilenceTimer};
 use crate::time::{Millis, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -161,11 +162,12 @@ impl SiteQueues {
         queue: &QueueId,
         limits: &QueueLimits,
         hours: Option<&OpeningHours>,
+        reachability: Reachability,
         now: Timestamp,
     ) -> UnservedConversations {
         let conversations: Vec<_> =
             self.queued_conversations(queue).map(|p| (&p.entry, p.offer_state)).collect();
-        let mut unserved = limits.select_unserved(&conversations, hours, now);
+        let mut unserved = limits.select_unserved(&conversations, hours, reachability, now);
         limits.add_contact_requests(&mut unserved, &conversations, hours, now);
         unserved
     }
@@ -177,6 +179,7 @@ impl QueueLimits {
         &self,
         conversations: &[(&WaitingConversation, OfferState)],
         hours: Option<&OpeningHours>,
+        reachability: Reachability,
         now: Timestamp,
     ) -> UnservedConversations {
         let over_limit = self.find_over_waiting_limit(conversations);
@@ -191,9 +194,14 @@ impl QueueLimits {
             conversations.iter().filter(|(_, offer_state)| *offer_state == OfferState::NotOffered)
         {
             let arrived_at = entry.arrival.at;
-            let remaining = self
-                .max_wait
-                .map(|max| max.saturating_sub(open_time_since(hours, arrived_at, now)));
+            let remaining = self.max_wait.map(|max| {
+                let remaining = max.saturating_sub(open_time_since(hours, arrived_at, now));
+                if remaining > Millis::ZERO {
+                    return remaining;
+                }
+                // After an outage, the agents must first have had a chance to take the chat.
+                SilenceTimer::QueueWait.start(arrived_at, max).earliest_end(reachability).since(now)
+            });
             let reasons = [
                 (is_closed_now && hours.is_some_and(|hours| !hours.is_open(arrived_at)))
                     .then_some(UnservedReason::OutOfHours),

@@ -7,6 +7,7 @@ use crate::conversation::{
     ContactStatus, ConversationSummary, QueueArrival, QueuedReason, UnservedAction, UnservedReason,
 };
 use crate::opening_hours::OpeningHours;
+use crate::silence::Reachability;
 use crate::time::Millis;
 use proptest::prelude::*;
 
@@ -27,7 +28,7 @@ fn find_unserved(
     hours: Option<&OpeningHours>,
     now: u64,
 ) -> UnservedConversations {
-    site_queues.find_unserved(&queue("sales"), limits, hours, at(now))
+    site_queues.find_unserved(&queue("sales"), limits, hours, Reachability::ALWAYS, at(now))
 }
 
 #[test]

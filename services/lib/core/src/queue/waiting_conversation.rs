@@ -3,6 +3,8 @@
 use crate::conversation::{ContactStatus, ConversationSummary, QueueArrival, QueuedReason};
 use crate::ids::{AgentId, ConversationId, Seq};
 use crate::language::Language;
+use crate::protocol_limits::TRANSFER_RESERVATION_TIME;
+use crate::silence::{Reachability, SilenceTimer};
 use crate::skills::Skills;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -81,6 +83,14 @@ impl WaitingConversation {
         }
         let assignee = self.previous_agent.filter(|id| !self.excluded_agents.contains(id))?;
         Some((assignee, self.arrival.at + wait_for_assignee))
+    }
+
+    /// Gives the target of a transfer the time to answer that an outage has taken.
+    pub fn extend_transfer_after_outage(&mut self, reachability: Reachability) {
+        if let Some((_, until)) = &mut self.reserved_for {
+            let silence = SilenceTimer::TransferTarget.ending_at(*until, TRANSFER_RESERVATION_TIME);
+            *until = silence.earliest_end(reachability);
+        }
     }
 
     /// Since when the conversation waits for its previous agent. If that agent was lost, this is

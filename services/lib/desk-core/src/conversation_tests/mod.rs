@@ -12,6 +12,7 @@ mod assistant;
 mod begin;
 mod customers;
 mod delayed_rules;
+mod long_stop;
 mod messengers;
 mod notifications;
 mod proptests;

@@ -7,6 +7,7 @@ mod tests;
 use crate::identity::open_sign_ins::TokenOrigin;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, SiteId};
+use frontdesk_core::silence::{Reachability, SilenceTimer};
 use frontdesk_core::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -124,7 +125,12 @@ impl VoiceCallState {
         if is_agent { (agent, customer) } else { (customer, agent) }
     }
 
-    pub fn apply_report(&mut self, report: VoiceCallReport<'_>, now: Timestamp) {
+    pub fn apply_report(
+        &mut self,
+        report: VoiceCallReport<'_>,
+        reachability: Reachability,
+        now: Timestamp,
+    ) {
         let is_accepted = self.accepted_at.is_some();
         let has_ended = self.end.is_some();
         let (own, peer) = self.sides_mut(report.is_agent);
@@ -147,7 +153,7 @@ impl VoiceCallState {
             peer.description.clear();
         }
         let begins = !is_accepted && !own.device.is_empty() && !peer.device.is_empty();
-        self.end_if_overdue(now);
+        self.end_if_overdue(reachability, now);
 
         match report.end_reason {
             Some(reason) if is_accepted => self.end_call(reason, now),
@@ -165,34 +171,43 @@ impl VoiceCallState {
         self.customer.description.clear();
     }
 
-    pub fn end_if_overdue(&mut self, now: Timestamp) {
-        let (reason, deadline) = self.next_deadline();
+    pub fn end_if_overdue(&mut self, reachability: Reachability, now: Timestamp) {
+        let (reason, deadline) = self.next_deadline(reachability);
         if deadline <= now {
             self.end_call(reason, deadline);
         }
     }
 
-    fn next_deadline(&self) -> (VoiceCallEndReason, Timestamp) {
+    fn next_deadline(&self, reachability: Reachability) -> (VoiceCallEndReason, Timestamp) {
+        let end_of = |timer: SilenceTimer, since: Timestamp, limit: Millis| {
+            timer.start(since, limit).earliest_end(reachability)
+        };
         let agent = &self.agent;
         let customer = &self.customer;
         let (limit, seen_at) = match self.accepted_at {
             None => {
-                ((VoiceCallEndReason::Unanswered, self.offered_at + ANSWER_TIME), agent.seen_at)
+                let end = end_of(SilenceTimer::CallAnswer, self.offered_at, ANSWER_TIME);
+                ((VoiceCallEndReason::Unanswered, end), agent.seen_at)
             }
             // Connected browsers watch each other, so one of them is enough.
             Some(at) if agent.is_connected && customer.is_connected => (
                 (VoiceCallEndReason::TooLong, at + MAX_DURATION),
                 agent.seen_at.max(customer.seen_at),
             ),
-            Some(at) => return (VoiceCallEndReason::NoConnection, at + MAX_SILENCE),
+            Some(at) => {
+                let end = end_of(SilenceTimer::CallSetup, at, MAX_SILENCE);
+                return (VoiceCallEndReason::NoConnection, end);
+            }
         };
-        let silence = (VoiceCallEndReason::ConnectionLost, seen_at + MAX_SILENCE);
+        let end = end_of(SilenceTimer::CallConnection, seen_at, MAX_SILENCE);
+        let silence = (VoiceCallEndReason::ConnectionLost, end);
         std::cmp::min_by_key(limit, silence, |(_, at)| *at)
     }
 
-    /// When the call ends without a further report, or when an ended call may be forgotten.
+    /// When the call ends at the earliest without a further report, or when an ended call may be
+    /// forgotten.
     pub fn due_at(&self) -> Timestamp {
-        self.end.map_or(self.next_deadline().1, |(_, at)| at + KEPT_AFTER_END)
+        self.end.map_or(self.next_deadline(Reachability::ALWAYS).1, |(_, at)| at + KEPT_AFTER_END)
     }
 
     /// The same for each repetition of a step, so that the journal stores it once.

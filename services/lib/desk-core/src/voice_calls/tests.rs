@@ -18,7 +18,7 @@ fn call_after(reports: &[VoiceCallReport<'_>]) -> VoiceCallState {
     let agent = (agent, TokenOrigin::default());
     let mut call =
         VoiceCallState::new("shop".parse().unwrap(), id, agent, Default::default(), at(0));
-    reports.iter().for_each(|report| call.apply_report(*report, at(0)));
+    reports.iter().for_each(|report| call.apply_report(*report, Reachability::ALWAYS, at(0)));
     call
 }
 
@@ -49,8 +49,8 @@ fn every_call_ends_in_time_and_forgets_its_addresses() {
     ] {
         let mut call = call_after(&steps[..step_count]);
         for minute in 1..300 {
-            call.apply_report(report(remaining_device), at(minute * 60));
-            call.end_if_overdue(at(minute * 60));
+            call.apply_report(report(remaining_device), Reachability::ALWAYS, at(minute * 60));
+            call.end_if_overdue(Reachability::ALWAYS, at(minute * 60));
         }
         assert_eq!(call.end, Some((reason, at(seconds))));
         assert_eq!(call.agent.description + &call.customer.description, "");

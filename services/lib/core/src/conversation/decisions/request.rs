@@ -140,7 +140,7 @@ fn must_stay_open(conversation: &Conversation) -> bool {
 
 pub(crate) fn is_kept_no_longer(conversation: &Conversation, now: Timestamp) -> bool {
     conversation.alarms.tracker().left_at.is_some()
-        && conversation.summary().kept_until().is_some_and(|at| at <= now)
+        && conversation.summary().kept_until(conversation.reachability).is_some_and(|at| at <= now)
 }
 
 /// Empty if the visitor has returned, or if somebody has taken the conversation.

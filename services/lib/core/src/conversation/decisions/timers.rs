@@ -279,7 +279,7 @@ pub(crate) fn events_for_done_bot(conversation: &Conversation, now: Timestamp) -
     let has_waited = conversation.lifecycle.arrival().reason
         == QueuedReason::Woken(WakeReason::Time)
         && conversation.request().last_reply_at() < Some(conversation.lifecycle.arrival().at);
-    match conversation.summary().bot_done_at().filter(|at| *at <= now) {
+    match conversation.summary().bot_done_at(conversation.reachability).filter(|at| *at <= now) {
         None => vec![],
         Some(_) if has_waited => conversation.lifecycle.events_for_close(Closer::Silence),
         Some(_) => conversation.lifecycle.events_for_snooze(

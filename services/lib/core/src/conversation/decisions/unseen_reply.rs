@@ -7,6 +7,7 @@ use crate::conversation::parts::request::Closer;
 use crate::conversation::state::Conversation;
 use crate::conversation::values::{DeliveryOutcome, DeliveryResult, ReplyRoute};
 use crate::ids::Seq;
+use crate::silence::SilenceTimer;
 use crate::time::{Millis, Timestamp};
 
 /// A shorter absence may be the way to another page. The workspace warns after the same time.
@@ -47,7 +48,12 @@ pub(crate) fn events_for_return_of_unseen_reply(
     now: Timestamp,
 ) -> Vec<EventBody> {
     let Some(seq) = conversation.unread_reply_outside_live_chat() else { return vec![] };
-    if conversation.summary().ticket.unseen_reply_returns_at.is_none_or(|at| now < at) {
+    let Some(returns_at) = conversation.summary().ticket.unseen_reply_returns_at else {
+        return vec![];
+    };
+    let replied_at = conversation.request().last_reply_at().unwrap_or(returns_at);
+    let silence = SilenceTimer::UnseenReply.ending_at(returns_at, returns_at.since(replied_at));
+    if !silence.has_run_out(conversation.reachability, now) {
         return vec![];
     }
 

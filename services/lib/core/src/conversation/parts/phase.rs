@@ -4,7 +4,8 @@ use crate::conversation::values::{AssignRequest, CommandError, QueuedReason, Wak
 use crate::ids::OfferId;
 use crate::presence::limits::MAX_RESERVATION_TIME;
 use crate::principal::Participant;
-use crate::time::Timestamp;
+use crate::silence::{MAX_UNCONFIRMED_TIME, Reachability, SilenceTimer};
+use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +20,13 @@ impl Offer {
     /// made before the clock was set back.
     pub fn has_expired(&self, now: Timestamp) -> bool {
         now >= self.expires_at || self.expires_at.is_far_ahead_of(now + MAX_RESERVATION_TIME)
+    }
+
+    /// Whether an expired offer counts against its agent, who had `timeout` to answer. If we get to
+    /// it only long after its end, we could not have taken an answer either.
+    pub fn is_missed(&self, timeout: Millis, reachability: Reachability, now: Timestamp) -> bool {
+        let silence = SilenceTimer::Offer.ending_at(self.expires_at, timeout);
+        !silence.is_interrupted(reachability) && now.since(self.expires_at) <= MAX_UNCONFIRMED_TIME
     }
 }
 

@@ -239,7 +239,10 @@ impl RuleReaction<'_> {
     /// After its deadline, automation gives the request to the team, unless silence may end it.
     pub(crate) fn end_overdue_automation(&mut self) {
         let conversation = &*self.conversation;
-        if conversation.request().automation_deadline().is_none_or(|until| self.now < until) {
+        let last_action_at = conversation.alarms.tracker().last_visitor_action_at;
+        let end =
+            conversation.request().end_of_automation(last_action_at, conversation.reachability);
+        if end.is_none_or(|end| self.now < end) {
             return;
         }
         if !conversation.is_with_assistant() {

@@ -15,6 +15,7 @@ use crate::ids::{ConversationId, QueueId, SiteId};
 use crate::opening_hours::OpeningHours;
 use crate::principal::ParticipantKind;
 use crate::rules::{AlarmKind, AlarmTime};
+use crate::silence::{Reachability, SilenceTimer};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -31,7 +32,8 @@ const BOT_FOLLOW_UP_TIME: Millis = Millis::from_mins(5);
 pub const NO_TIMER: Timestamp = Timestamp::from_millis(i64::MAX.unsigned_abs());
 
 impl ConversationSummary {
-    /// When `Command::CheckTimers` next has an effect.
+    /// When `Command::CheckTimers` next has an effect. After an outage a silence timer ends later
+    /// than that, and `queueing` repeats the command until then.
     pub fn next_timer_at(&self) -> Option<Timestamp> {
         let wake_time = self.phase.snooze().and_then(|snooze| snooze.until);
         let due_times = self.request.clocks().unmissed_due_times().map(|due| due.at);
@@ -41,8 +43,8 @@ impl ConversationSummary {
             self.request.automation_deadline(),
             self.request.sending_deadline(),
             self.ticket.unseen_reply_returns_at,
-            self.bot_done_at(),
-            self.kept_until(),
+            self.bot_done_at(Reachability::ALWAYS),
+            self.kept_until(Reachability::ALWAYS),
             self.alarm_tracker.next_alarm_at,
         ];
         deadlines.into_iter().flatten().chain(due_times).min()
@@ -59,7 +61,7 @@ impl ConversationSummary {
     }
 
     /// When the request ends, because its visitor has not returned and cannot be reached.
-    pub(crate) fn kept_until(&self) -> Option<Timestamp> {
+    pub(crate) fn kept_until(&self, reachability: Reachability) -> Option<Timestamp> {
         let is_kept = self.has_contact_details() || self.ticket.next_reply_at.is_some();
         self.alarm_tracker.left_at.filter(|_| !is_kept)?;
         // Otherwise every answered chat whose visitor closes the tab would return to its agent.
@@ -68,15 +70,16 @@ impl ConversationSummary {
         }
 
         let since = self.left_unassigned_since()?;
-        Some(match self.request.turn() {
-            Turn::NothingAsked => since + GREETING_KEEPING_TIME,
-            _ => since + QUESTION_KEEPING_TIME,
-        })
+        let limit = match self.request.turn() {
+            Turn::NothingAsked => GREETING_KEEPING_TIME,
+            _ => QUESTION_KEEPING_TIME,
+        };
+        Some(SilenceTimer::LeftRequest.start(since, limit).earliest_end(reachability))
     }
 
     /// When a conversation that a bot has answered leaves the inbox. A bot does not tidy its list,
     /// and gets nothing new while the list is full.
-    pub(crate) fn bot_done_at(&self) -> Option<Timestamp> {
+    pub(crate) fn bot_done_at(&self, reachability: Reachability) -> Option<Timestamp> {
         let is_done = self.phase == ConversationPhase::Inbox
             && self.assignee.as_ref()?.kind == ParticipantKind::Bot
             && self.request.last_reply_at().is_some()
@@ -84,7 +87,9 @@ impl ConversationSummary {
             && self.request.unanswered_since().is_none();
         let last_action_at = self.arrival.at.max(self.alarm_tracker.last_visitor_action_at);
         let last_work_at = self.request.last_reply_at().max(self.worked_on_at)?;
-        is_done.then(|| last_action_at.max(last_work_at) + BOT_FOLLOW_UP_TIME)
+        let silence =
+            SilenceTimer::BotFollowUp.start(last_action_at.max(last_work_at), BOT_FOLLOW_UP_TIME);
+        is_done.then(|| silence.earliest_end(reachability))
     }
 
     /// `None` while the conversation is open, and after its erasure.

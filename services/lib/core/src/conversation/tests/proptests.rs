@@ -4,6 +4,7 @@ use super::*;
 use crate::conversation_record::{AssignmentPeriod, RecordBuilder};
 use crate::ids::{ClientMsgId, Seq};
 use crate::principal::Audience;
+use crate::silence::Reachability;
 
 use proptest::prelude::*;
 use std::collections::{HashMap, HashSet};
@@ -249,7 +250,7 @@ proptest! {
             let Some(snooze) = after.phase().snooze() else { return };
             let summary = after.summary();
             assert!(summary.assigned_or_offered_agent().is_none() && summary.guests.is_empty());
-            let deadlines = [snooze.until, summary.request.sending_deadline(), summary.kept_until()];
+            let deadlines = [snooze.until, summary.request.sending_deadline(), summary.kept_until(Reachability::ALWAYS)];
             assert_eq!(summary.next_timer_at(), deadlines.into_iter().flatten().min());
             assert!(snooze.until.is_some() || snooze.wakes_on == WakesOn::Reply);
             let mut events = result.iter().flat_map(|step| &step.events);
@@ -258,7 +259,7 @@ proptest! {
             if let Some(until) = snooze.until {
                 let mut later = after.clone();
                 later.apply_command(&Origin::System, &Command::CheckTimers, until).unwrap();
-                assert!(later.phase() == &ConversationPhase::Inbox || summary.kept_until().is_some() && later.is_resolved());
+                assert!(later.phase() == &ConversationPhase::Inbox || summary.kept_until(Reachability::ALWAYS).is_some() && later.is_resolved());
             }
         });
     }

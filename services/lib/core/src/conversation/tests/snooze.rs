@@ -5,6 +5,7 @@ use super::*;
 use crate::ids::Seq;
 use crate::queue::{DueAction, ObservedConversation, QueueAlarmSettings};
 use crate::rules::RuleTrigger;
+use crate::silence::Reachability;
 use crate::time::Millis;
 
 #[test]
@@ -109,6 +110,7 @@ fn actions_for_absence(chat: &ChatWithRules, now_secs: u64) -> Vec<DueAction> {
         visitor_gone_after: Millis::from_secs(300),
         return_transfer_after: None,
         hours: None,
+        reachability: Reachability::ALWAYS,
     };
     let mut summary = chat.conversation.summary();
     summary.alarm_tracker.visitor_connection =

@@ -11,6 +11,7 @@ use frontdesk_core::conversation::{
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, QueueId, Seq, SiteId};
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::queue::{OfferState, WaitingConversation};
+use frontdesk_core::silence::Reachability;
 use frontdesk_core::skills::Skills;
 use frontdesk_core::time::{Millis, Timestamp};
 use std::cmp::Reverse;
@@ -230,8 +231,9 @@ impl<'c> Simulation<'c> {
             let waiting_here = self.waiting.iter().filter(|r| r.queue == queue_id);
             let waiting_here: Vec<_> =
                 waiting_here.map(|r| (&r.entry, OfferState::NotOffered)).collect();
+            let hours = queue.hours.as_deref();
             let turned_away =
-                queue.limits.select_unserved(&waiting_here, queue.hours.as_deref(), now);
+                queue.limits.select_unserved(&waiting_here, hours, Reachability::ALWAYS, now);
             self.schedule_recheck(turned_away.next_check_at);
             for (conversation, reason, action) in turned_away.entries {
                 self.apply_unserved_action(now, conversation, reason, action);

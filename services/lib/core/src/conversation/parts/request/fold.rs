@@ -9,6 +9,7 @@ use crate::conversation::values::{
 use crate::principal::ParticipantKind;
 use crate::protocol_limits::QUICK_REPLY_PATIENCE;
 use crate::rules::PERSON_CHOICE;
+use crate::silence::{Reachability, SilenceTimer};
 use crate::tickets::Target;
 use crate::time::{Millis, Timestamp};
 
@@ -205,6 +206,28 @@ impl Request {
             self.0.hold.get_or_insert_default().until =
                 expects_reply.then(|| at + QUICK_REPLY_PATIENCE);
         }
+    }
+
+    /// When automation stops waiting. That is `automation_deadline`, unless an outage has kept the
+    /// customer from reacting.
+    pub(crate) fn end_of_automation(
+        &self,
+        last_visitor_action_at: Timestamp,
+        reachability: Reachability,
+    ) -> Option<Timestamp> {
+        let hold = self.0.hold?;
+        let until = hold.until?;
+        let (timer, patience) = match hold.step {
+            // Here the customer waits for us, and was promised a person by this time.
+            AutomationStep::Thinking { .. } => return Some(until),
+            AutomationStep::QuickReplies => (SilenceTimer::QuickReplies, QUICK_REPLY_PATIENCE),
+            AutomationStep::Suggested
+            | AutomationStep::FollowedUp
+            | AutomationStep::Settled
+            | AutomationStep::Inquired => (SilenceTimer::ReactionToAssistant, REACTION_PATIENCE),
+        };
+        let limit = patience.min(until.since(last_visitor_action_at));
+        Some(timer.ending_at(until, limit).earliest_end(reachability))
     }
 
     /// The assistant's hold ends with its hand-over instead, in the same append.

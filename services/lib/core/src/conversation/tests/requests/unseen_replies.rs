@@ -9,6 +9,7 @@ use crate::conversation::tests::fixtures::channels::received_email;
 use crate::conversation::tests::fixtures::delivery::report;
 use crate::ids::ConversationId;
 use crate::principal::Audience;
+use crate::silence::Reachability;
 
 const WITH_ADDRESS: &str = "I must go, mail me at Olga@firm.example.";
 
@@ -103,7 +104,14 @@ fn live_chat_is_unreachable_if_its_visitor_has_been_away_for_a_while() {
 
         let ann = agent_origin(ANN);
         chat.conversation
-            .apply_as_owner(&ann, &Command::RESOLVE, None, left_at, at_secs(200))
+            .apply_as_owner(
+                &ann,
+                &Command::RESOLVE,
+                None,
+                left_at,
+                Reachability::ALWAYS,
+                at_secs(200),
+            )
             .unwrap();
 
         assert_eq!(chat.conversation.request().outcome(), Some(expected));
