@@ -62,8 +62,8 @@ groups:
         severity: warning
         summary: A voter's volume is slow
         description: >-
-          One write in a hundred takes {{ $duration }} or longer on {{ $pod }}. From 0.3 seconds on, the
-          voters elect a new leader, and waiting visitors get no agent meanwhile.
+          One write in a hundred takes {{ $duration }} or longer on {{ $pod }}. Each assignment takes
+          several writes, so visitors wait longer for an agent.
       - alert: FrontdeskProposalsFail
         expr: sum(rate(frontdesk_raft_proposals_failed_total{ {{- $m -}} }[5m])) > 1
         for: 5m
