@@ -1,4 +1,4 @@
-"""One cluster for all tests. The first host of its `postgres.url` always drops all packets."""
+"""One cluster for most tests. The first host of its `postgres.url` always drops all packets."""
 
 import shutil
 import tempfile
@@ -9,6 +9,7 @@ import pytest
 from deployments import Cluster, Stage, replace_file, run
 from load import Load
 from machines import Machine, create_switch
+from own_cluster import start_own_cluster
 from patroni_cluster import PatroniCluster
 
 MESSAGES_PER_SECOND = 25
@@ -66,6 +67,12 @@ def cluster(stage, patroni, silent_address):
         settings.write(f'\n[desk.erasure_log]\nfolder = "{stage.folder / "erasures"}"\n')
     cluster.restart_all()
     return cluster
+
+
+@pytest.fixture
+def own_cluster(request, stage):
+    with start_own_cluster(stage, request.node.name) as cluster:
+        yield cluster
 
 
 @pytest.fixture
