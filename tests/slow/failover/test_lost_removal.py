@@ -162,7 +162,7 @@ def test_lost_revocation_is_repeated_although_another_removal_comes_first(cluste
 
 @pytest.fixture
 def cluster_with_two_databases(own_cluster, patroni):
-    """Only its journal is under Patroni. The handbook's script moves the desk to the first server."""
+    """Only its journal is under Patroni. The script of the handbook moves the desk away."""
     cluster = own_cluster
     for name in cluster.processes:
         cluster.stop_process(name)
