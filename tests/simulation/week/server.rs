@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use frontdesk_assistant::BuiltInModel;
 use frontdesk_core::ids::{AttachmentId, SiteId};
 use frontdesk_core::presence::build_node_id;
+use frontdesk_core::time::Millis;
 use frontdesk_desk_store::attachments::{
     AttachmentBody, AttachmentError, AttachmentStore, IncomingFile,
 };
@@ -15,6 +16,7 @@ use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_gateway::{AttachmentBlobs, FileChunks, Gateway, RunningGateway};
 use frontdesk_presence::{LocalRouter, MemoryDisk, PresenceService, PresenceSettings, VoterDisk};
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::{CONFIRMATION_INTERVAL, ReachabilityWatch};
 use frontdesk_store::journal::Journal;
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal};
 use frontdesk_wiring::{OneProcessParts, RoleSettings, Wiring, schemas_of_roles, start_all_roles};
@@ -39,8 +41,20 @@ pub(crate) struct ServerDisk {
 
 pub(crate) struct SimulatedServer {
     pub(crate) api: Api,
+    pub(crate) reachability: ReachabilityWatch,
     _wiring: Wiring,
     _gateway: RunningGateway,
+}
+
+/// Jumps ahead by a time in which the server was serving. A plain jump would be an outage to it.
+pub(crate) async fn skip_served_time(reachability: &ReachabilityWatch, time: Duration) {
+    let mut at = read_clock();
+    let end = at + Millis::from(time);
+    while at < end {
+        at = end.min(at + Millis::from(CONFIRMATION_INTERVAL));
+        reachability.confirm_service(at);
+    }
+    tokio::time::advance(time).await;
 }
 
 impl ServerDisk {
@@ -81,7 +95,7 @@ impl ServerDisk {
         let mut courier = settings.courier.clone();
         courier.limits.set_limit("person_email_starts_per_day", DAILY_EMAIL_STARTS as u64)?;
         let settings = RoleSettings { courier: &courier, ..settings };
-        let (mut wiring, _) = start_all_roles(settings, self.open_parts().await?).await?;
+        let (mut wiring, roles) = start_all_roles(settings, self.open_parts().await?).await?;
 
         let always_ready = Arc::new(|| std::future::ready(Ok(())).boxed());
         let deps = wiring.connect_gateway(Arc::new(DiscardedFiles), always_ready);
@@ -96,7 +110,13 @@ impl ServerDisk {
         }))?;
         let (gateway, router) = Gateway::start_without_listener(settings, deps)?;
         wiring.start_silence_timers();
-        Ok(SimulatedServer { api: Api::new(router), _wiring: wiring, _gateway: gateway })
+        let reachability = roles.presence.reachability_watch().clone();
+        Ok(SimulatedServer {
+            api: Api::new(router),
+            reachability,
+            _wiring: wiring,
+            _gateway: gateway,
+        })
     }
 
     async fn open_parts(&self) -> Result<OneProcessParts, Box<dyn Error>> {

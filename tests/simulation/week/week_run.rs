@@ -9,14 +9,15 @@ use crate::week::ledger::Ledger;
 use crate::week::outside::{Outside, post_whatsapp_event};
 use crate::week::plan::{Step, WeekPlan};
 use crate::week::role_restarts::{InjectedPanics, hide_injected_panics};
-use crate::week::server::ServerDisk;
+use crate::week::server::{ServerDisk, skip_served_time};
 use crate::week::shop::{Shop, ShopSettings};
+use frontdesk_runtime::ReachabilityWatch;
 use frontdesk_runtime::simulation::simulate_surroundings;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinSet;
-use tokio::time::{advance, sleep};
+use tokio::time::sleep;
 
 pub(crate) const DIGEST_PREFIX: &str = "digest of the week";
 /// Without optimisation, the futures of the roles are large.
@@ -24,6 +25,7 @@ pub(crate) const STACK_BYTES: usize = 64 << 20;
 
 pub(crate) struct Week {
     pub(crate) api: Api,
+    reachability: ReachabilityWatch,
     pub(crate) shop: Shop,
     pub(crate) settings: ShopSettings,
     pub(crate) bug: Option<DeskBug>,
@@ -67,9 +69,10 @@ fn play_plan(plan: &WeekPlan, disk: &ServerDisk) -> Week {
             follow_this_runtime();
             let server = disk.start_server().await.expect("cannot start the server");
             let api = server.api.clone();
+            let reachability = server.reachability.clone();
             let mut week = match earlier.take() {
-                Some(week) => Week { api, ..week },
-                None => Week::begin(api, plan, outside.clone()).await,
+                Some(week) => Week { api, reachability, ..week },
+                None => Week::begin(api, reachability, plan, outside.clone()).await,
             };
 
             week.wait(3).await;
@@ -89,10 +92,16 @@ async fn wait_a_moment() {
 }
 
 impl Week {
-    async fn begin(api: Api, plan: &WeekPlan, outside: Outside) -> Self {
+    async fn begin(
+        api: Api,
+        reachability: ReachabilityWatch,
+        plan: &WeekPlan,
+        outside: Outside,
+    ) -> Self {
         Self {
             shop: Shop::set_up(&api, plan.settings).await,
             api,
+            reachability,
             settings: plan.settings,
             bug: plan.bug,
             outside,
@@ -153,7 +162,7 @@ impl Week {
 
     /// Jumps ahead, so that all timers of that period end at once.
     pub(crate) async fn skip(&self, seconds: Seconds) {
-        advance(Duration::from_secs(seconds)).await;
+        skip_served_time(&self.reachability, Duration::from_secs(seconds)).await;
         self.wait(7).await;
     }
 
