@@ -140,3 +140,13 @@ def test_quorum_after_a_failed_rollout():
         wait_until("the last voter is down", lambda: count_ready_voters() == 2)
         run(f"{UPGRADE} --set presence.nodeSelector.disk=null --wait")
         wait_for_rollout()
+
+
+def test_quorum_lets_surplus_voters_go():
+    """The guard does not hold an upgrade that removes voters and replaces the others."""
+    run(f"{UPGRADE} --set presence.replicas=5,postgres.maxConnections=250 --wait")
+
+    run(f"{change_voters('fewer')},presence.replicas=3 --wait")
+
+    wait_for_rollout()
+    assert list_voter_annotations("change") == ["fewer"] * 3
