@@ -114,7 +114,8 @@ async fn released_cluster_stores_no_message_after_a_takeover() {
     first.send_signal("cont", &["node-1"]);
 
     // This task ends with a rejection, or never.
-    let (old_gateway, chat) = (first.gateway(0), (token.clone(), id.clone()));
+    let old_gateway = first.gateway(0);
+    let chat = (token.clone(), id.clone());
     let stranded = tokio::spawn(async move {
         let mut visitor = old_gateway.connect_with_token(Transport::WebSocketJson, &chat.0).await;
         visitor.send_message(&chat.1, "Stranded").await;

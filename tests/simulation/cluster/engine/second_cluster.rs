@@ -182,7 +182,8 @@ fn find_broken_promises(shared: &SharedScene) -> Vec<String> {
             _ => &first.process,
         };
         if append.process != owner {
-            let (process, at_ms) = (&append.process, append.applied_at_ms);
+            let process = &append.process;
+            let at_ms = append.applied_at_ms;
             broken.push(format!("P5: at {at_ms} ms, {process} wrote to the journal of {owner}"));
         }
     }

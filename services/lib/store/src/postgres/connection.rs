@@ -4,8 +4,9 @@
 
 use super::abandoned_commits::ServerSessionId;
 use super::connection_target::ConnectionTarget;
-use super::error::{HostFailure, PostgresOpenError, StatementError};
+use super::error::{HostFailure, PostgresOpenError, StatementError, to_unreachable_error};
 use super::known_primary::PRIMARY_SEARCH_INTERVAL;
+use super::owner_guard::SELECT_OWNER;
 use super::primary_search::{PrimarySession, connect_to_primary, find_first_value};
 use super::settings::PostgresSettings;
 use crate::statement_kind::{StatementEffect, StatementKind, count_commit};
@@ -57,7 +58,8 @@ impl PostgresConnection {
         let connection = Self::connect_without_setup(connection_target, settings).await?;
         connection.set_up_session(settings).await?;
         if let Some(guard) = &settings.owner_guard {
-            guard.admit_session(&connection).await?;
+            let owner = connection.query_text_unprepared(SELECT_OWNER).await;
+            guard.admit_session(&owner.map_err(to_unreachable_error)?)?;
         }
         Ok(connection)
     }

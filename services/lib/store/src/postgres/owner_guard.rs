@@ -3,12 +3,14 @@
 //! Only appends carry an epoch. All other writes are fenced here: a takeover ends every session, and
 //! a new session must find its own group's id before it runs any statement.
 
-use super::connection_pool::PostgresConnection;
-use super::error::{PostgresOpenError, to_unreachable_error};
+use super::error::PostgresOpenError;
 use frontdesk_core::ids::PresenceGroupId;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use tokio::sync::Notify;
+
+/// Gives an empty text if the database names no group.
+pub(super) const SELECT_OWNER: &str = "SELECT read_presence_group()";
 
 /// All clones share the id.
 #[derive(Clone, Default)]
@@ -35,12 +37,9 @@ impl OwnerGuard {
         self.0.mismatch.notified().await;
     }
 
-    pub(super) async fn admit_session(
-        &self,
-        connection: &PostgresConnection,
-    ) -> Result<(), PostgresOpenError> {
-        let text = connection.query_text_unprepared("SELECT read_presence_group()").await;
-        let stored: Option<PresenceGroupId> = text.map_err(to_unreachable_error)?.parse().ok();
+    /// `owner` is the new session's answer to `SELECT_OWNER`.
+    pub(super) fn admit_session(&self, owner: &str) -> Result<(), PostgresOpenError> {
+        let stored: Option<PresenceGroupId> = owner.parse().ok();
         if stored == self.own_group() {
             return Ok(());
         }
