@@ -14,9 +14,10 @@ from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from servers import BINARY, ENVIRONMENT, CuttingProxy, read_texts_until, wait_for_event
+
 from frontdesk import Agent, Visitor
 from frontdesk.schema import AgentStatus
-from servers import BINARY, ENVIRONMENT, CuttingProxy, read_texts_until, wait_for_event
 
 STOP_SECONDS = 300
 # Only a scene that hangs reaches this limit.
@@ -70,21 +71,21 @@ async def start_one_machine(stack, folder, stop_signal):
         if stop_signal == signal.SIGSTOP:
             process.send_signal(signal.SIGCONT)
         else:
-            await start_frontdesk(
-                stack, *command, ready["listen"].removeprefix("http://")
-            )
+            await start_frontdesk(stack, *command, ready["listen"].removeprefix("http://"))
 
     return ready["listen"], ready, outage()
+
+
+def read_process_ids(folder, kinds):
+    processes = json.loads(Path(folder, "processes.json").read_text())
+    return [process["pid"] for process in processes if process["kind"] in kinds]
 
 
 async def start_cluster(stack, folder, shape, stop_signal, kinds):
     """Like `start_one_machine`. `cluster up` itself starts the ended processes again."""
     options = ["--base-port", "0", "--restart-delay-ms", str(STOP_SECONDS * 1_000)]
-    _, ready = await start_frontdesk(
-        stack, "cluster", "up", "--data", folder, *options, *shape
-    )
-    processes = json.loads(Path(folder, "processes.json").read_text())
-    pids = [process["pid"] for process in processes if process["kind"] in kinds]
+    _, ready = await start_frontdesk(stack, "cluster", "up", "--data", folder, *options, *shape)
+    pids = read_process_ids(folder, kinds)
     assert pids
 
     @asynccontextmanager
@@ -101,9 +102,7 @@ async def start_cluster(stack, folder, shape, stop_signal, kinds):
 async def start_chat(stack, ready, url, agent_url, account):
     """Returns the visitor's and the agent's side of a new chat."""
     credentials = {"email": account["email"], "password": account["password"]}
-    agent = await stack.enter_async_context(
-        Agent(agent_url, site=ready["site"], **credentials)
-    )
+    agent = await stack.enter_async_context(Agent(agent_url, site=ready["site"], **credentials))
     visitor = await stack.enter_async_context(Visitor(url, site_key=ready["siteKey"]))
     visitor_chat = await visitor.start("Where is my parcel?")
     agent_chat = await anext(agent.chats())
@@ -117,19 +116,13 @@ async def play_scene(name, start_turn):
         folder = stack.enter_context(TemporaryDirectory())
         async with start_turn, asyncio.timeout(RETURN_SECONDS):
             if shape:
-                url, ready, outage = await start_cluster(
-                    stack, folder, shape, stop_signal, kinds
-                )
+                url, ready, outage = await start_cluster(stack, folder, shape, stop_signal, kinds)
             else:
                 url, ready, outage = await start_one_machine(stack, folder, stop_signal)
-            alex, kim = [
-                account for account in ready["agents"] if account["role"] == "agent"
-            ]
+            alex, kim = [account for account in ready["agents"] if account["role"] == "agent"]
             proxy = await stack.enter_async_context(CuttingProxy(url, []))
             chat_with_kim, _ = await start_chat(stack, ready, url, proxy.url, kim)
-            chat_with_alex, chat_of_alex = await start_chat(
-                stack, ready, url, url, alex
-            )
+            chat_with_alex, chat_of_alex = await start_chat(stack, ready, url, url, alex)
 
         # The proxy cuts Kim's connection at her next frame, and takes no new one.
         proxy.server.close()
@@ -154,10 +147,7 @@ async def play_scene(name, start_turn):
 
 
 def test_live_chat_goes_on_with_its_agent_and_an_absent_agent_loses_hers():
-    words = os.environ.get("SCENES", "").split()
-    names = [
-        name for name in SCENES if not words or any(word in name for word in words)
-    ]
+    names = [name for name in SCENES if re.search(os.environ.get("SCENES", ""), name)]
     assert names
 
     async def play_scenes():

@@ -47,7 +47,7 @@ fn scene_of(timer: SilenceTimer) -> (u64, Check) {
         SilenceTimer::VisitorConnection => (300, check_absent_visitor()),
         SilenceTimer::QuickReplies => {
             let mut chat = chat_in_quick_replies();
-            chat.send_as_visitor("Where is my parcel?");
+            chat.answer_question("order");
             (60, check_conversation(chat))
         }
         SilenceTimer::ReactionToAssistant => {
