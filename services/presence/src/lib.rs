@@ -27,5 +27,6 @@ pub use raft::{
     RaftTransport, RaftTransportError, VoterAddress, VoterDisk, VoterRequest, VoterRequestKind,
     has_raft_log,
 };
+pub use reachability::has_roles_for_clients;
 pub use service::PresenceService;
 pub use settings::{FounderSettings, PresenceSettings};

@@ -2,7 +2,7 @@
 //! only while it does so.
 
 use crate::PresenceGroup;
-use frontdesk_core::presence::{NodeRole, PresenceState};
+use frontdesk_core::presence::{ClusterNode, NodeRole};
 use frontdesk_runtime::clock::Clock;
 use frontdesk_runtime::{CONFIRMATION_INTERVAL, Job, ReachabilityWatch};
 use std::sync::Arc;
@@ -27,12 +27,20 @@ async fn confirm_if_reachable(
         return;
     }
     // The read fails without a quorum, as the connection of an agent would.
-    if group.read_latest_state(has_roles_for_clients).await.unwrap_or(false) {
+    let has_roles = group.read_latest_state(|state| has_roles_for_clients(state.all_nodes()));
+    if has_roles.await.unwrap_or(false) {
         watch.confirm_service(clock.now());
     }
 }
 
-fn has_roles_for_clients(state: &PresenceState) -> bool {
-    let has_node = |role| state.all_nodes().any(|node| node.roles.contains(role));
-    NodeRole::NEEDED_BY_CLIENTS.iter().all(has_node)
+/// A draining gateway takes no clients, and its node may need long to hand over its shards.
+pub fn has_roles_for_clients<'n>(nodes: impl Iterator<Item = &'n ClusterNode>) -> bool {
+    let mut missing = NodeRole::NEEDED_BY_CLIENTS.to_vec();
+    for node in nodes {
+        let serves = |role: &NodeRole| {
+            node.roles.contains(role) && !(node.draining && *role == NodeRole::Gateway)
+        };
+        missing.retain(|role| !serves(role));
+    }
+    missing.is_empty()
 }

@@ -4,10 +4,8 @@
 //! On one machine that is the case while the port is open and the process gets to run. A process of
 //! a cluster may well run while nobody can be served, so it looks at the other roles.
 
-use crate::wiring::Wiring;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
-use frontdesk_core::presence::NodeRole;
-use frontdesk_rpc::api::cluster_view::ClusterView;
+use frontdesk_presence::has_roles_for_clients;
 use frontdesk_rpc::api::presence::Presence;
 use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_rpc::{ApiError, ClusterClient};
@@ -20,51 +18,34 @@ use std::time::Duration;
 /// confirmation counts as interrupted.
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
-impl Wiring {
-    /// On one machine, call it when the gateway accepts clients.
-    pub fn start_silence_timers(&self) {
-        let watch = self.reachability.clone();
-        let clock = self.clock.clone();
+/// For one machine whose port is open. The first confirmation is made at once.
+pub(crate) fn confirm_while_running(watch: ReachabilityWatch, clock: Arc<dyn Clock>) -> Job {
+    watch.confirm_service(clock.now());
+    Job::every("server.reachability", CONFIRMATION_INTERVAL, move || {
         watch.confirm_service(clock.now());
-        self.tasks.spawn_job(Job::every("server.reachability", CONFIRMATION_INTERVAL, move || {
-            watch.confirm_service(clock.now());
-            std::future::ready(())
-        }));
-    }
-
-    pub(crate) fn watch_reachability_of_cluster(&mut self) {
-        let Some(cluster) = self.peers.cluster.clone() else { return };
-        let has_timers = !self.shard_hosts.is_empty() || cluster.has_role(NodeRole::Desk);
-        if !has_timers {
-            return;
-        }
-
-        let check = ClusterCheck {
-            cluster,
-            sessions: self.peers.sessions(),
-            presence: self.peers.presence(),
-            watch: self.reachability.clone(),
-            clock: self.clock.clone(),
-        };
-        let confirm = move || check.clone().confirm_when_reachable();
-        self.tasks.spawn_job(Job::every("cluster.reachability", CONFIRMATION_INTERVAL, confirm));
-    }
+        std::future::ready(())
+    })
 }
 
 #[derive(Clone)]
-struct ClusterCheck {
-    cluster: Arc<ClusterClient>,
-    sessions: Arc<dyn Sessions>,
-    presence: Arc<dyn Presence>,
-    watch: ReachabilityWatch,
-    clock: Arc<dyn Clock>,
+pub(crate) struct ClusterCheck {
+    pub(crate) cluster: Arc<ClusterClient>,
+    pub(crate) sessions: Arc<dyn Sessions>,
+    pub(crate) presence: Arc<dyn Presence>,
+    pub(crate) watch: ReachabilityWatch,
+    pub(crate) clock: Arc<dyn Clock>,
 }
 
 impl ClusterCheck {
+    pub(crate) fn into_job(self) -> Job {
+        let confirm = move || self.clone().confirm_when_reachable();
+        Job::every("cluster.reachability", CONFIRMATION_INTERVAL, confirm)
+    }
+
     async fn confirm_when_reachable(self) {
         let mut view = self.cluster.watch_cluster_view();
         // An error means that the process is stopping.
-        while view.wait_for(|view| has_roles_for_clients(view)).await.is_ok() {
+        while view.wait_for(|view| has_roles_for_clients(view.nodes())).await.is_ok() {
             match self.read_journal_and_presence().await {
                 Ok(()) => return self.watch.confirm_service(self.clock.now()),
                 // The failing role logs the problem itself.
@@ -83,8 +64,4 @@ impl ClusterCheck {
         let site: SiteId = "any".parse()?;
         self.presence.find_agent(&site, AgentId::from_uuid(Default::default())).await.map(drop)
     }
-}
-
-fn has_roles_for_clients(view: &ClusterView) -> bool {
-    NodeRole::NEEDED_BY_CLIENTS.into_iter().all(|role| view.nodes_with_role(role).next().is_some())
 }

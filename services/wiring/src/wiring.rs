@@ -3,6 +3,7 @@
 use crate::number_repeats::number_repeat_job;
 use crate::observer_relay::ObserverRelay;
 use crate::peers::Peers;
+use crate::reachability::{ClusterCheck, confirm_while_running};
 use frontdesk_bus::Bus;
 use frontdesk_bus::FallbackBus;
 use frontdesk_bus::LocalBus;
@@ -35,7 +36,7 @@ pub struct Wiring {
     pub(crate) node: NodeId,
     /// It knows `reachability`, and so tells the roles about outages.
     pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) reachability: ReachabilityWatch,
+    reachability: ReachabilityWatch,
     pub(crate) bus: Arc<dyn Bus>,
     pub(crate) relay: Arc<ObserverRelay>,
     /// The roles whose shards the presence group places.
@@ -160,6 +161,28 @@ impl Wiring {
             cluster.begin_joining();
         }
         std::mem::take(&mut self.services)
+    }
+
+    /// On one machine, call it when the gateway accepts clients.
+    pub fn start_silence_timers(&self) {
+        self.tasks.spawn_job(confirm_while_running(self.reachability.clone(), self.clock.clone()));
+    }
+
+    fn watch_reachability_of_cluster(&mut self) {
+        let Some(cluster) = self.peers.cluster.clone() else { return };
+        let has_timers = !self.shard_hosts.is_empty() || cluster.has_role(NodeRole::Desk);
+        if !has_timers {
+            return;
+        }
+
+        let check = ClusterCheck {
+            cluster,
+            sessions: self.peers.sessions(),
+            presence: self.peers.presence(),
+            watch: self.reachability.clone(),
+            clock: self.clock.clone(),
+        };
+        self.tasks.spawn_job(check.into_job());
     }
 
     /// Hands the shards over, stops the roles in the reverse order of their starts, and leaves the
