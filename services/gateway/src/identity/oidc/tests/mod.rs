@@ -9,6 +9,7 @@ mod trusted_domains;
 use crate::admission::peer_address::PeerAddress;
 use crate::identity::auth::authenticate_bearer;
 use crate::identity::sign_in::verify_password;
+use crate::identity::tokens::TokenUse;
 use crate::testing::{GatewayFixture, agent_sign_in_request};
 use axum::http::{Method, StatusCode};
 use browser::{
@@ -41,7 +42,8 @@ async fn sign_in_works_across_gateways() {
     assert!(browser.cookies.is_empty(), "the ticket was used");
 
     let bearer = token.json()["token"].as_str().unwrap().to_owned();
-    let authenticated = authenticate_bearer(&two.gateway.shared, Default::default(), &bearer);
+    let authenticated =
+        authenticate_bearer(&two.gateway.shared, Default::default(), &bearer, TokenUse::Ordinary);
     assert_eq!(authenticated.await.unwrap().principal.id, test_agent_id().as_uuid());
     assert_eq!(browser.fetch_token(&one).await.status, StatusCode::UNAUTHORIZED);
 }
