@@ -20,7 +20,7 @@ case $1 in
     pngquant --force --nofs --ext .png services/docs/pictures/*.png
     ;;
   samples)
-    prepare databases s3 python-client xz
+    prepare databases s3 python-client messengers xz
     tests/stored/record.sh "${2:?name the version: make record WHAT=samples ARGS=0.2}"
     ;;
   json-calls) RECORD_JSON_CALLS=1 cargo test --locked -q --test tidy json_calls ;;
