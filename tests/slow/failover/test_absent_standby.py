@@ -5,7 +5,7 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from deployments import as_postgres_user, free_port, run, wait_until
+from deployments import as_postgres_user, free_port, has_ended, run, wait_until
 from load import Load
 from own_cluster import call_api
 
@@ -70,27 +70,33 @@ def write_everywhere(cluster, token, number):
 def test_cluster_reads_within_its_connections_and_recovers(own_cluster):
     cluster = own_cluster
     standby = Standby(cluster)
-    token = cluster.sign_in(cluster.accounts("administrator")[0])
+    account = cluster.accounts("administrator")[0]
+    login = {"site": cluster.ready["site"], "email": account["email"]}
+    _, signed_in = call_api(cluster, "", "auth:signIn", login | {"password": account["password"]})
+    token = signed_in["token"]
     _, key = call_api(cluster, token, "apiKeys", {"bot": "Reader", "scopes": READ_SCOPES})
     status, created = create_conversation(cluster, token, 0)
     assert status == 200, created
     conversation = f"conversations/{created['conversationId']}"
+    assignee = {"agentId": signed_in["subject"]["id"]}
+    assert call_api(cluster, token, f"{conversation}:assign", assignee)[0] == 200
+    # The audit log records none of these. A read that it must record fails like a write.
     reads = [
         (token, "conversations", None),
-        (token, "customers", None),
         (token, "queues", None),
-        (token, "conversations:search", {"text": "parcel"}),
+        (token, "views", None),
         (token, conversation, None),
         (token, f"{conversation}/events", None),
-        (key["apiKey"], "conversations", None),
-        (key["apiKey"], f"{conversation}/events", None),
+        (key["apiKey"], "conversations?pageSize=5", None),
     ]
+    for read in reads:
+        assert call_api(cluster, *read)[0] == 200, read[1]
     needed = int(re.search(r"together need (\d+)", str(cluster.doctor_findings("ok", "warn")))[1])
     load = Load(cluster.stage, cluster)
 
     standby.stop()
     began_at = time.monotonic()
-    most_sessions, stuck_counts, failed_reads = 0, [], set()
+    most_sessions, stuck_counts, failed_reads = 0, [], []
     with ThreadPoolExecutor(1) as writer:
         while (elapsed := time.monotonic() - began_at) < OUTAGE_SECONDS:
             writing = writer.submit(write_everywhere, cluster, token, int(elapsed) + 1)
@@ -99,7 +105,11 @@ def test_cluster_reads_within_its_connections_and_recovers(own_cluster):
             assert most_sessions <= needed, f"after {elapsed:.0f} s"
             if elapsed > SETTLING_SECONDS:
                 stuck_counts.append(int(cluster.sql(STUCK_SESSIONS)))
-                failed_reads |= {f"{path}: {body}" for path, (code, body) in answers if code != 200}
+                failed_reads += [
+                    f"{path} at {elapsed:.0f} s: {body}"
+                    for path, (code, body) in answers
+                    if code != 200
+                ]
             assert 200 not in writing.result()
             time.sleep(1)
 
@@ -109,16 +119,20 @@ def test_cluster_reads_within_its_connections_and_recovers(own_cluster):
     assert stuck_counts == sorted(stuck_counts)
     assert stuck_counts[0] > 0
 
-    # A process that starts now must not leave another stuck commit behind.
+    # A process that starts now must not leave another stuck commit behind. It exits instead.
     cluster.stop_process("courier-1")
     cluster.start_process("courier-1")
-    time.sleep(SETTLING_SECONDS)
+    wait_until("the courier exits", lambda: has_ended(cluster.processes["courier-1"]["pid"]))
     assert int(cluster.sql(STUCK_SESSIONS)) == stuck_counts[-1]
 
     def is_writing():
         return create_conversation(cluster, token, 0)[0] == 200
 
-    load.wait_for_recovery(is_writing, repair=standby.start)
+    def repair():
+        standby.start()
+        cluster.start_process("courier-1")
+
+    load.wait_for_recovery(is_writing, repair=repair)
     print(f"healthy {load.healthy_at - load.repaired_at:.1f} s after the standby's start")
     wait_until("all commits have ended", lambda: cluster.sql(STUCK_SESSIONS) == "0")
     load.stop()

@@ -219,6 +219,7 @@ fn long_update_is_split_and_ends_with_the_nodes() {
         placements: Vec::new(),
         agents: vec![internal::AgentDelta::default(); 2_001],
         active_format: 3,
+        identity: Some(internal::GroupIdentity::default()),
     };
 
     let messages = split_update(update).into_iter();
