@@ -12,7 +12,7 @@ use crate::settings::{FrontdeskSettings, SettingsError, load_settings};
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk::{DeskError, StandaloneDesk, reset_unreadable_webhook_secrets};
 use frontdesk_desk_store::desk::{DeskDatabase, DeskStoreError, KeyHolder, KeyRotationError};
-use frontdesk_desk_store::sqlite::find_outdated_state;
+use frontdesk_desk_store::sqlite::{find_outdated_state, has_no_database};
 use frontdesk_store::postgres::PostgresOpenError;
 use frontdesk_store::sqlite::{DataFolder, SqliteOpenError};
 
@@ -46,6 +46,8 @@ pub(crate) enum RecoverError {
     KeyInUse(String),
     #[error("the data is of an older version: start the server, which backs it up and upgrades it")]
     NotUpgraded,
+    #[error("the data folder has neither journal.db nor desk.db: restore a backup")]
+    NoDatabase,
     #[error("several sites have an account with this address: choose one with --site")]
     SeveralAccounts,
 }
@@ -85,6 +87,10 @@ pub(crate) async fn open_desk_database(
     } else {
         let folder =
             DataFolder::open_unlocked(&settings.data).map_err(RecoverError::NoDataFolder)?;
+        // Opening would create an empty database, and the next start would take that for the real one.
+        if has_no_database(&settings.data) {
+            return Err(RecoverError::NoDatabase);
+        }
         DeskDatabase::open_sqlite(&folder, &all_desk_schemas())?
     })
 }
@@ -146,10 +152,13 @@ async fn recover_secrets(
     }
 
     if !settings.is_cluster() && reset_token_key_copy(&settings.data, &database)? {
-        println!("If you restored a backup without its key, also replace the identity secrets.");
+        println!(
+            "After a restore without the key, everybody must sign in again, and each site needs a \
+             new identity secret."
+        );
     }
     database.activate_encryption_key(&own.in_use).await?;
-    println!("All other secrets are readable. Start Frontdesk, unless it runs.");
+    println!("All remaining secrets are readable. Start Frontdesk, unless it runs.");
     println!("Earlier backups need the old key. Save the new key, and make a backup now.");
     Ok(())
 }

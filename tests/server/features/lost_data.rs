@@ -37,13 +37,16 @@ async fn server_without_its_databases_is_no_new_installation() {
     let mut server = TestServer::start().await;
     let data = server.data_folder().to_owned();
     let backups = data.join("backups");
-    make_backup(&server, &backups);
+    let backup = make_backup(&server, &backups);
     server.terminate();
 
     for name in ["journal.db", "desk.db"] {
         fs::remove_file(data.join(name)).unwrap();
     }
+    assert!(server.doctor_line("data").contains("restore a backup"));
     assert!(rejection_of_start(&data, &[]).contains("by-hand is a backup"));
+    let restore = server.run_on_data(&["ctl", "restore", &backup]);
+    assert!(String::from_utf8_lossy(&restore.stderr).contains("is not empty"));
 
     let new_disk = data.with_file_name("new-disk");
     let target = [("FRONTDESK_BACKUP__FOLDER", backups.as_path())];

@@ -166,8 +166,11 @@ fn reject_cluster_folder(
         None => None,
     };
 
-    let is_voter = || data.join(VOTER_FOLDER).is_dir() && !backup::is_data_folder(data);
-    if postgres.is_none() && !is_voter() {
+    // One machine that has lost its databases still has the copy of its token key.
+    let is_one_machine =
+        backup::is_data_folder(data) || data.join(backup::ENCRYPTED_TOKEN_KEY_FILE).exists();
+    let is_voter = data.join(VOTER_FOLDER).is_dir() && !is_one_machine;
+    if postgres.is_none() && !is_voter {
         return Ok(());
     }
 

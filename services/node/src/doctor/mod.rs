@@ -112,11 +112,12 @@ async fn run_all_checks(
         findings.extend(health::check_health_entries(&database).await);
     }
 
-    findings.extend(redis);
-    findings.extend(group);
+    // This comes before the group, because it explains why processes have not joined.
     if examination.is_some() && view.is_some() {
         findings.push(start_rehearsal::check_database_owner(&connection, role).await);
     }
+    findings.extend(redis);
+    findings.extend(group);
 
     findings.extend(processes::check_processes(&connection, view.as_ref()).await);
     findings.extend(openid_provider::check_openid_provider(&connection.settings.gateway).await);

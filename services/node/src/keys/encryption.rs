@@ -24,8 +24,8 @@ const TOKEN_KEY_CONTEXT: &str = "token key";
 pub(crate) enum KeyStartError {
     #[error(
         "the stored secrets need the encryption key {needed}, and {place} does not have it: put \
-         that key there. If it is lost, run `frontdesk recover secrets --key-is-lost`, which removes \
-         the secrets"
+         that key there. If it is lost, run `frontdesk recover secrets --key-is-lost` with the same \
+         --data and --config, which removes the secrets"
     )]
     WrongKey { needed: String, place: String },
     #[error(transparent)]

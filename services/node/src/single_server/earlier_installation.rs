@@ -22,8 +22,9 @@ pub(crate) enum EarlierInstallation {
     )]
     UnfinishedRestore(PathBuf),
     #[error(
-        "{data} has no databases, but {backup} is a backup of an earlier installation: restore it \
-         with `frontdesk ctl restore`. A new installation needs a folder or a prefix without backups"
+        "{data} has no databases, but {backup} is a backup of an earlier installation: move the \
+         data folder aside unless it is empty, and run `frontdesk ctl restore`. A new installation \
+         needs a folder or a prefix without backups"
     )]
     Backup { data: PathBuf, backup: PathBuf },
     #[error(
