@@ -7,7 +7,6 @@
 use super::backends::{DATABASE_WAIT_LIMIT, open_database, retry_while_postgres_unreachable};
 use super::error::ClusterRoleError;
 use super::role_process::RoleProcess;
-use crate::ctl::VoterGroupConnection;
 use crate::health_listener::DebugPages;
 use frontdesk_desk_store::postgres::check_desk_location;
 use frontdesk_rpc::ClusterClient;
@@ -71,6 +70,7 @@ impl MemberDatabases {
     pub(super) async fn wait_for_admission(
         &self,
         process: &mut RoleProcess,
+        cluster: &ClusterClient,
     ) -> Result<Option<()>, ClusterRoleError> {
         let Some(settings) = &self.settings else { return Ok(Some(())) };
         let (obstacle, shown) =
@@ -78,13 +78,9 @@ impl MemberDatabases {
         let readiness = Arc::new(move || std::future::ready(Err(shown.borrow().clone())).boxed());
         let health = process.serve_health(readiness, DebugPages::default()).await?;
 
-        // The process's own client would wait for the roles before it asks the voter of this node.
-        let group = VoterGroupConnection::open_connection(process.settings.clone())
-            .map_err(|error| ClusterRoleError::Settings(error.to_string()))?;
-        let settling = self.settle_patiently(&group.cluster, settings, &obstacle);
+        let settling = self.settle_patiently(cluster, settings, &obstacle);
         let outcome = process.wait_for_stop_signal_or(settling).await;
 
-        group.close_connection().await;
         health.stop().await;
         Ok(outcome.transpose()?)
     }

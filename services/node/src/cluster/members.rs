@@ -21,7 +21,7 @@ use super::error::ClusterRoleError;
 use super::gateway::{connect_gateway, serve_clients};
 use super::presence::{HostedVoter, NodeVote};
 use super::readiness::journal_readiness_check;
-use super::role_process::{ClusterMember, RoleProcess};
+use super::role_process::{ClusterMember, RoleProcess, StartClient};
 use crate::operator_identity::current_operator;
 use crate::process_role::ProcessRole;
 use frontdesk_assistant::BuiltInModel;
@@ -38,12 +38,13 @@ pub(super) async fn run_member(process: &mut RoleProcess) -> Result<(), ClusterR
     let mut member = process.connect_to_cluster(&listener)?;
     let voter = HostedVoter::start(process, &mut member, vote).await?;
     let listener = process.serve_member(listener, &member, voter.services())?;
+    let client = process.connect_start_client(&member, voter.services());
 
     let mut new_voter_id = None;
-    if databases.wait_for_admission(process).await?.is_some() {
+    if databases.wait_for_admission(process, &client.cluster).await?.is_some() {
         let cluster = member.cluster.clone();
         new_voter_id = tokio::select! {
-            ended = run_roles(process, member, &databases, &voter).boxed_local() => ended?,
+            ended = run_roles(process, member, client, &databases, &voter).boxed_local() => ended?,
             // An orderly stop would only wait for writes that can no longer succeed.
             error = databases.wait_for_takeover(&cluster) => return Err(error.into()),
         };
@@ -57,11 +58,15 @@ pub(super) async fn run_member(process: &mut RoleProcess) -> Result<(), ClusterR
 async fn run_roles(
     process: &mut RoleProcess,
     mut member: ClusterMember,
+    client: StartClient,
     databases: &MemberDatabases,
     voter: &HostedVoter,
 ) -> Result<Option<VoterId>, ClusterRoleError> {
-    let opening = MemberStorage::open_for_roles(process, &member.cluster, databases.guard());
+    let opening = MemberStorage::open_for_roles(process, &client.cluster, databases.guard());
     let Some(storage) = opening.await? else { return Ok(None) };
+    client.tasks.stop().await;
+    drop(client);
+
     let desk = set_up_desk(process, &storage).await?;
     start_roles(process, &mut member, &storage, desk).await?;
     let gateway = connect_gateway(process, &mut member, &storage);

@@ -17,7 +17,7 @@ use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::build_node_id;
 use frontdesk_gateway::ReadinessCheck;
 use frontdesk_rpc::tls::TlsIdentity;
-use frontdesk_rpc::{ChannelPool, ClusterClient, ClusterSettings, LocalRoles};
+use frontdesk_rpc::{ChannelPool, ClusterClient, ClusterSettings, LocalRoles, OwnServices};
 use frontdesk_runtime::Supervisor;
 use frontdesk_telemetry::traces::ProcessIdentity;
 use frontdesk_wiring::Wiring;
@@ -53,6 +53,14 @@ pub(super) struct ClusterMember {
     pub(super) address: Arc<str>,
     pub(super) readiness: ReadinessCheck,
     pages: DebugPages,
+}
+
+/// Asks the presence group before the roles have started. The member's own client cannot, because its
+/// calls to the voter of this node wait for the roles.
+pub(super) struct StartClient {
+    pub(super) cluster: Arc<ClusterClient>,
+    pub(super) tasks: Supervisor,
+    _own_services: OwnServices,
 }
 
 impl ClusterMember {
@@ -202,6 +210,27 @@ impl RoleProcess {
         let tasks = Supervisor::with_grace(LISTENER_STOP_TIMEOUT);
         listener.serve_grpc_routes(routes, self.tls.clone(), &tasks);
         Ok(tasks)
+    }
+
+    /// It calls `early_services` without the network, because a node may not reach its own address.
+    pub(super) fn connect_start_client(
+        &self,
+        member: &ClusterMember,
+        early_services: LocalRoles,
+    ) -> StartClient {
+        let channels = Arc::new(ChannelPool::new(self.tls.clone()));
+        channels.set_own_address(member.address.clone());
+        let process = Arc::new(self.build_process_info_service());
+        let _own_services = early_services.add_process(process).serve_within_process(&channels);
+
+        let settings = ClusterSettings {
+            node: member.cluster.own_node_id().clone(),
+            roles: Vec::new(),
+            address: member.address.clone(),
+            voter_addresses: self.settings.cluster.voter_addresses(),
+        };
+        let (cluster, tasks) = ClusterClient::start_client(settings, channels);
+        StartClient { cluster, tasks, _own_services }
     }
 
     /// Joins the cluster. Stop the wiring first, and then the health listener.
