@@ -106,7 +106,8 @@ async fn released_cluster_stores_no_message_after_a_takeover() {
     install_binary("current");
     let second = SecondCluster::start_without_waiting(first.ready_message(), &url, &[]);
     second.wait_until_rejected().await;
-    assert!(!has_rows(&first, "migrations WHERE number > 1"), "the second cluster has migrated");
+    let owner_column = "information_schema.columns WHERE column_name = 'presence_group'";
+    assert!(!has_rows(&first, owner_column), "the second cluster has migrated");
 
     first.send_signal("stop", &["node-1"]);
     expect_success(second.run_frontdesk(&["ctl", "take-over-database", "--yes"]));
