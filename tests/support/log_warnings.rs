@@ -35,6 +35,10 @@ const WARNINGS_DURING_RESTARTS: &[AllowedWarning] = &[
     ("changes.not_applied", "desk starts later or restarts; the last known settings apply"),
     ("changes.poll_failed", "desk starts later or restarts; the last known settings apply"),
     ("email.notice_not_queued", "the courier starts later or restarts; the audit log has the call"),
+    (
+        "event=\"cluster.owner_check_failed\" error=the presence group does not answer",
+        "there is no leader for a moment, or the roles of this node are still starting",
+    ),
     ("placement.acquire_failed", "the presence group has no leader for a moment"),
     (
         "event=\"cluster.handshake_failed\" error=timed out",
