@@ -36,7 +36,7 @@ impl PathStorage {
 
     fn of_mounted_path(path: &Path, mounts: &str, sys: &Path) -> Self {
         let mounts = mounts.lines().filter_map(Mount::parse);
-        // Of two mounts on one folder, the later hides the earlier.
+        // A later mount hides an earlier one on the same folder.
         let mount = mounts
             .filter(|mount| path.starts_with(&mount.folder))
             .max_by_key(|mount| mount.folder.components().count());

@@ -49,7 +49,7 @@ pub(crate) struct SecondClusterScene {
 struct SharedScene {
     scene: SecondClusterScene,
     journal: SimulatedJournal,
-    /// Who took the journal over, and when that was complete.
+    /// The process that took the journal over, and the time at which that was complete.
     takeover: Arc<Mutex<Option<(&'static str, u64)>>>,
 }
 

@@ -27,7 +27,7 @@ use uuid::Uuid;
 /// No gateway gives this id to a connection.
 const STAND_IN: ConnectionId = ConnectionId::from_uuid(Uuid::max());
 
-/// What must happen before the leader writes the commands of its callers.
+/// The leader follows this plan before it writes the commands of its callers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum GracePlan {
     Nothing,
@@ -37,7 +37,7 @@ pub enum GracePlan {
     HoldTime(Timestamp),
 }
 
-/// What a leader remembers about the last outage.
+/// A leader's record of the renewals since the last outage.
 #[derive(Debug, Default)]
 pub struct GraceRenewal {
     /// After a renewal, the state no longer shows that the grace period was interrupted.

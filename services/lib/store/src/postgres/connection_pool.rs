@@ -33,7 +33,7 @@ const RECONNECT_BACKOFF: Backoff =
 /// therefore wait in the pool, or repeated calls could keep the server busy for ever.
 const PIPELINED_STATEMENTS_PER_CONNECTION: usize = 64;
 
-/// What a caller wants to do with a connection.
+/// Whether a caller needs a connection for reading or for writing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ConnectionUse {
     Read,
