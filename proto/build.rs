@@ -1,9 +1,8 @@
 //! Compiles the internal schema with protox, so that no protoc is needed, into prost types and
-//! tonic services. Also generates the conversions of events, commands and summaries.
+//! tonic services.
 
-use frontdesk_codegen::{ConversationSchema, generate_conversions};
 use protox::prost_reflect::{MessageDescriptor, ServiceDescriptor};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::{env, error::Error, fs};
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -29,9 +28,6 @@ fn main() -> Result<(), Box<dyn Error>> {
     let out = PathBuf::from(env::var("OUT_DIR")?);
     fs::write(out.join("role_requests.rs"), code)?;
     fs::write(out.join("internal.bin"), compiler.encode_file_descriptor_set())?;
-
-    let schema = ConversationSchema::load(Path::new("."))?;
-    fs::write(out.join("conversions.rs"), generate_conversions(&schema))?;
 
     let mut descriptors = compiler.file_descriptor_set();
     // `frontdesk-schema` has the public services.

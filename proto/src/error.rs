@@ -1,7 +1,7 @@
 //! The closed vocabulary of failures between roles; mapped to clients in `client_errors`.
 
 use crate::v1::{FieldProblem, ProblemCause};
-use frontdesk_core::conversation::CommandError;
+use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::InvalidId;
 use frontdesk_core::limits::{LimitExceeded, LimitScope};
 use frontdesk_core::problem::Problem;

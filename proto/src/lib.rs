@@ -1,5 +1,6 @@
-//! The generated types of the internal schema, the public ones of `frontdesk-schema`, their
-//! conversions to and from `core`, and the mapping of errors to what clients see.
+//! The generated types of the internal schema, the public ones of `frontdesk-schema`, the
+//! conversions of ids, times and errors, and the mapping of errors to what clients see. The
+//! conversions of the conversation are in `frontdesk-conversation-proto`.
 //!
 //! Nothing here decides anything.
 

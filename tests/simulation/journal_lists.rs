@@ -1,6 +1,6 @@
 //! The lists of a journal in memory. The week at the desk uses this file too.
 
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_store::conformance::JournalModel;
 use frontdesk_store::journal::ConversationListQuery;
 use std::sync::Arc;

@@ -2,9 +2,9 @@
 
 use crate::journal_lists::list_summaries;
 use async_trait::async_trait;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::commit_log::{LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{LogPage, LogPosition};
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_runtime::simulation::wait_for_simulated_work;
 use frontdesk_store::conformance::JournalModel;

@@ -5,8 +5,8 @@
 
 use crate::server::bad_input::{assert_retryable, repeat_until_accepted};
 use frontdesk_client::Transport;
-use frontdesk_core::presence::{PresenceAction, RequestId, build_node_id};
 use frontdesk_presence::{FounderSettings, LocalRouter, PresenceService, PresenceSettings};
+use frontdesk_presence_core::{PresenceAction, RequestId, build_node_id};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{AgentStatus, ErrorCode, GetHealthRequest, SendMessage};
 use frontdesk_rpc::ApiError;

@@ -3,17 +3,19 @@
 //! in at once, and no free agent is suitable for a waiting conversation.
 
 use criterion::{Criterion, criterion_group, criterion_main};
-use frontdesk_core::agent_matching::{
+use frontdesk_conversation::agent_matching::{
     AgentCandidate, LanguageRequirement, MatchRequest, MatchingRules, SelectionPolicy,
     run_limited_matching_round,
 };
-use frontdesk_core::conversation::{ContactStatus, QueueArrival, QueuedReason};
+use frontdesk_conversation::queue::WaitingConversation;
+use frontdesk_conversation::{ContactStatus, QueueArrival, QueuedReason};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, Seq};
 use frontdesk_core::language::Language;
-use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView};
-use frontdesk_core::queue::WaitingConversation;
-use frontdesk_core::skills::{SkillLevel, SkillRequirementStep, SkillRequirements, Skills};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::skills::{
+    SkillLevel, SkillRequirementStep, SkillRequirements, Skills,
+};
+use frontdesk_presence_core::{AgentProfile, AgentStatus, AgentView};
 use std::sync::Arc;
 use uuid::Uuid;
 

@@ -8,13 +8,13 @@
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId};
-use frontdesk_core::presence::{
-    AgentKey, AgentProfile, AgentStatus, NodeRole, PresenceAction, PresenceReply, RequestId,
-    build_node_id,
-};
 use frontdesk_core::time::Millis;
 use frontdesk_presence::{
     GroupSettings, GrpcRaftTransport, PresenceGroup, VoterAddress, VoterDisk,
+};
+use frontdesk_presence_core::{
+    AgentKey, AgentProfile, AgentStatus, NodeRole, PresenceAction, PresenceReply, RequestId,
+    build_node_id,
 };
 use frontdesk_rpc::{ChannelPool, LocalRoles};
 use frontdesk_runtime::clock::SystemClock;

@@ -26,7 +26,7 @@ pub fn read_field<T: Wire<P, O>, P, O>(wire: P, name: &'static str) -> Result<T,
 }
 
 /// In the public schema, an empty text means that the value is absent.
-impl<T: Wire<String>> Wire<String> for Option<T> {
+impl<T: Wire<String, O>, O> Wire<String, O> for Option<T> {
     fn to_wire(&self) -> String {
         self.as_ref().map(T::to_wire).unwrap_or_default()
     }
@@ -37,7 +37,7 @@ impl<T: Wire<String>> Wire<String> for Option<T> {
 }
 
 /// In the public schema, so does the unspecified value of an enum.
-impl<T: Wire<i32>> Wire<i32> for Option<T> {
+impl<T: Wire<i32, O>, O> Wire<i32, O> for Option<T> {
     fn to_wire(&self) -> i32 {
         self.as_ref().map_or(0, T::to_wire)
     }

@@ -1,8 +1,6 @@
 //! Macros that implement `Wire` from one list of names. Both directions destructure completely, so
 //! a field or variant that either side lacks does not compile.
 
-#![allow(clippy::crate_in_macro_def, reason = "`crate::WireOwner` is that of the calling crate")]
-
 /// A struct, and the message of the same name or the one after `=`.
 #[macro_export]
 macro_rules! wire_struct {

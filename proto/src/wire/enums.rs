@@ -1,14 +1,12 @@
-//! The enums of `core` that the schema has under the same name. One table for each gives both
+//! The enums of the rules that the schema has under the same name. One table for each gives both
 //! directions, and the compiler checks that it lacks no variant of either side.
 
 use super::error::ConvertError;
 use crate::v1;
-use frontdesk_core::conversation::{CustomerState, QueuedReason, UnservedReason, WakeReason};
-use frontdesk_core::presence::AgentStatus;
-use frontdesk_core::tickets::FieldKind;
+use frontdesk_presence_core::AgentStatus;
 
-/// An enum of `core` that the public schema has too.
-pub trait WireEnum: Copy {
+/// An enum of the rules that the public schema has too. `Wire` explains `Owner`.
+pub trait WireEnum<Owner = crate::WireOwner>: Copy {
     /// The enum of the schema.
     type Proto;
 
@@ -19,7 +17,8 @@ pub trait WireEnum: Copy {
     fn from_proto(value: Self::Proto) -> Option<Self>;
 }
 
-pub(crate) fn required_enum<T: WireEnum>(
+/// From the wire; the unspecified value is an error.
+pub fn required_enum<T: WireEnum<O>, O>(
     value: T::Proto,
     field: &'static str,
 ) -> Result<T, ConvertError> {
@@ -27,13 +26,14 @@ pub(crate) fn required_enum<T: WireEnum>(
 }
 
 /// First come the variants with the same name on both sides. After a semicolon come those that
-/// `core` nests, as `NameOnTheWire = Variant(value)`.
+/// Rust nests, as `NameOnTheWire = Variant(value)`.
+#[macro_export]
 macro_rules! shared_enum {
     (
         $name:ident = $package:ident::$Proto:ident
         { $($same:ident),+ $(; $($flat:ident = $nested:ident($value:path)),+)? }
     ) => {
-        impl $crate::wire::enums::WireEnum for $name {
+        impl $crate::wire::enums::WireEnum<crate::WireOwner> for $name {
             type Proto = $package::$Proto;
 
             fn to_proto(self) -> Self::Proto {
@@ -52,12 +52,12 @@ macro_rules! shared_enum {
             }
         }
 
-        impl $crate::wire::Wire<i32> for $name {
+        impl $crate::wire::Wire<i32, crate::WireOwner> for $name {
             fn to_wire(&self) -> i32 {
                 $crate::wire::enums::WireEnum::to_proto(*self).into()
             }
 
-            fn from_wire(number: i32) -> Result<Self, ConvertError> {
+            fn from_wire(number: i32) -> Result<Self, $crate::wire::ConvertError> {
                 let value = number.try_into().ok().and_then($crate::wire::enums::WireEnum::from_proto);
                 value.ok_or($crate::wire::MALFORMED)
             }
@@ -65,17 +65,4 @@ macro_rules! shared_enum {
     };
 }
 
-pub(crate) use shared_enum;
-
-// The enums of events, commands and summaries get their tables from `frontdesk-codegen`.
 shared_enum!(AgentStatus = v1::AgentStatus { Online, Busy, Away, Offline });
-shared_enum!(CustomerState = v1::CustomerState { InProgress, YourTurn, Resolved });
-shared_enum!(FieldKind = v1::FieldKind { Text, Number, Date, Choice });
-shared_enum!(QueuedReason = v1::QueuedReason { Started, Reopened, Transferred, AgentLost, ContactProvided, Released,
-    TransferReturned, Rule, QuickReplies, VisitorLeft, Moved;
-    OutOfHours = Unserved(UnservedReason::OutOfHours),
-    QueueFull = Unserved(UnservedReason::QueueFull),
-    WaitedTooLong = Unserved(UnservedReason::WaitedTooLong),
-    WakeTime = Woken(WakeReason::Time),
-    VisitorReplied = Woken(WakeReason::VisitorReplied),
-    WokenByStaff = Woken(WakeReason::Staff) });

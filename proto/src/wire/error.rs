@@ -13,6 +13,7 @@ pub enum ConvertError {
     InvalidField(&'static str),
 }
 
-pub(crate) fn parse_field<T: FromStr>(s: &str, field: &'static str) -> Result<T, ConvertError> {
+/// Parses a text of the wire; the error names `field`.
+pub fn parse_field<T: FromStr>(s: &str, field: &'static str) -> Result<T, ConvertError> {
     s.parse().map_err(|_| ConvertError::InvalidField(field))
 }

@@ -1,13 +1,10 @@
 //! Converts ids, numbers, texts and times.
 
-use super::error::ConvertError;
-use super::{MALFORMED, Wire};
 use crate::protobuf_time::{ProtoDuration, ProtoTimestamp};
 use crate::{times, v1, wire_required, wire_tuple};
 use bytes::Bytes;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{
     ActionId, AgentId, ArticleId, AttachmentId, ClientMsgId, ConnectionId, ConversationId, Epoch,
@@ -15,25 +12,25 @@ use frontdesk_core::ids::{
     VisitorId,
 };
 use frontdesk_core::language::Language;
-use frontdesk_core::presence::RequestId;
-use frontdesk_core::skills::{SkillLevel, Skills};
-use frontdesk_core::tickets::ConversationReference;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::RequestId;
+use frontdesk_presence_core::skills::{SkillLevel, Skills};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use uuid::Uuid;
 
 /// Each entry has Rust types, their form on the wire, the way there, and the way back.
+#[macro_export]
 macro_rules! wire_values {
     ($($($Type:ty),+ as $Form:ty: |$value:ident| $to:expr, |$wire:ident| $from:expr;)*) => {$($(
-        impl Wire<$Form> for $Type {
+        impl $crate::wire::Wire<$Form, crate::WireOwner> for $Type {
             fn to_wire(&self) -> $Form {
                 let $value = self;
                 $to
             }
 
-            fn from_wire($wire: $Form) -> Result<Self, ConvertError> {
-                Option::ok_or($from, MALFORMED)
+            fn from_wire($wire: $Form) -> Result<Self, $crate::wire::ConvertError> {
+                Option::ok_or($from, $crate::wire::MALFORMED)
             }
         }
     )+)*};
@@ -51,10 +48,10 @@ wire_values! {
     DataFormat as u32: |format| format.0, |number| Some(Self(number));
     ShardId as u32: |shard| shard.get().into(), |n| n.try_into().ok().and_then(Self::new);
     Language as String: |language| language.as_str().into(), |tag| Self::from_tag(&tag);
-    Uuid, ConversationReference, serde_json::Value as String:
+    Uuid, serde_json::Value as String:
         |value| value.to_string(),
         |text| text.parse().ok();
-    ActionId, ClientMsgId, EmailAddress, FieldId, NodeId, QuestionId, QueueId, SiteId, SkillId as String:
+    ActionId, ClientMsgId, FieldId, NodeId, QuestionId, QueueId, SiteId, SkillId as String:
         |id| id.as_str().into(),
         |text| text.parse().ok();
     // Unlike `parse`, this accepts the nil UUID, which stands for the system or the start of a list.
@@ -82,8 +79,6 @@ wire_values! {
         |millis| times::millis_to_proto(*millis),
         |duration| times::millis_from_proto(&duration);
 }
-
-pub(super) use wire_values;
 
 wire_tuple!(() = Empty {});
 wire_required!(Timestamp, ProtoTimestamp);

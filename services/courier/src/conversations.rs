@@ -4,12 +4,13 @@
 use super::files::StoredFiles;
 use crate::CourierContext;
 use crate::event_pages::read_events;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{
     Activity, Command, CommandEnvelope, CommandOutcome, CompanyFacts, ConversationSummary,
     DeliveryReport, EventBody, LinkedSummaries, ReceivedMessage, StartRequest,
 };
+use frontdesk_conversation_rpc::api::sessions::EventPageQuery;
+use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::WriteAttempt;
@@ -19,7 +20,6 @@ use frontdesk_desk_core::site::AttachmentState::{Sending, Sent, Uploaded};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::api_keys::encode_hex;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::EventPageQuery;
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
 

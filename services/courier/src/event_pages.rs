@@ -1,12 +1,12 @@
 //! Reads events of a conversation that are not in a subscriber's batch.
 
 use crate::CourierContext;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::Event;
+use frontdesk_conversation::Event;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation_proto::decode_event;
+use frontdesk_conversation_rpc::api::sessions::EventPageQuery;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::EventPageQuery;
 
 /// One page, and whether more events follow in the query's direction.
 pub(crate) async fn read_events(

@@ -3,9 +3,9 @@
 
 use crate::CourierContext;
 use bytes::Bytes;
-use frontdesk_core::conversation::{Attachment, MAX_ATTACHMENTS, MAX_RECEIVED_ATTACHMENTS};
-use frontdesk_core::files::file_name::clean_file_name;
-use frontdesk_core::files::file_type::FileTypeDetector;
+use frontdesk_conversation::content::files::file_name::clean_file_name;
+use frontdesk_conversation::content::files::file_type::FileTypeDetector;
+use frontdesk_conversation::{Attachment, MAX_ATTACHMENTS, MAX_RECEIVED_ATTACHMENTS};
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
 use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState, SiteConfig};

@@ -5,7 +5,7 @@
 //! clients put `>` before a quotation. The others begin it with a header, which we recognise by its
 //! labels, or in any language by naming the address that the reply goes to.
 
-use frontdesk_core::files::file_name::changes_text_direction;
+use frontdesk_conversation::content::files::file_name::changes_text_direction;
 use frontdesk_core::shortened::Shortened;
 
 /// One of these is in the line with which an email client introduces a quotation.

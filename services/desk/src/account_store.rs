@@ -3,7 +3,6 @@
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::attention::{PossibleAssignee, PossibleAssignees};
 use frontdesk_desk_core::identity::oidc_identity::OidcIdentity;
@@ -15,6 +14,7 @@ use frontdesk_desk_store::desk::{
     DeskStoreError, Row, Statement, StoreResult, as_json, as_list, as_name, confirm_if_unanswered,
 };
 use frontdesk_desk_store::sql;
+use frontdesk_presence_core::AgentProfile;
 use frontdesk_runtime::changes::ChangeTopic;
 use std::collections::BTreeMap;
 

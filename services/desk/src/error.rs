@@ -1,7 +1,7 @@
 //! Errors of the role `desk`, and their conversions. A handler needs `map_err` only to add something,
 //! such as the name of a field.
 
-use frontdesk_core::conversation::CommandError;
+use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::InvalidId;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::size_limits::SizeExceeded;

@@ -1,10 +1,10 @@
 //! The dependencies that the handlers and jobs of all features share.
 
 use crate::site_records::SiteRecords;
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_desk_rpc::assistant::Assistant;
 use frontdesk_desk_rpc::courier::CourierCalls;
 use frontdesk_desk_store::attachments::AttachmentStore;
-use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 use tokio::sync::Notify;

@@ -137,13 +137,13 @@ pub use webhooks::recovery::reset_unreadable_webhook_secrets;
 
 use crate::feature_deps::FeatureDeps;
 use feature::{FeatureStarter, features};
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_desk_rpc::assistant::Assistant;
 use frontdesk_desk_rpc::courier::CourierCalls;
 use frontdesk_desk_rpc::desk_api::{ApiHandlers, DeskApi};
 use frontdesk_desk_store::attachments::AttachmentStore;
 use frontdesk_desk_store::desk::{FeatureTables, Schema};
 use frontdesk_rpc::api::presence::Presence;
-use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::Clock;
 use gateway_calls::DeskApiService;

@@ -1,7 +1,7 @@
 //! Makes the part of an address that stands for a name, such as `tee-kuche-muller` for "Tee & Küche
 //! Müller". It is only for new things, because an address must not change once people link to it.
 
-use frontdesk_core::text::fold_words;
+use frontdesk_conversation::content::text::fold_words;
 use frontdesk_desk_core::articles::Article;
 
 /// Leaves room for a suffix that makes an article's slug unique.

@@ -8,12 +8,12 @@ use crate::conversation_links::{load_conversation_link, store_conversation_link}
 use crate::identity_secrets::{delete_identity_secret, store_identity_secret};
 use crate::inbox::build_inbox_push;
 use crate::standalone_desk::StandaloneDesk;
+use frontdesk_conversation::automation::model_usage::ModelUsage;
 use frontdesk_core::ids::{
     AgentId, ArticleId, AttachmentId, ConversationId, Seq, SiteId, VisitorId,
 };
 use frontdesk_core::limits::LoadTestPass;
 use frontdesk_core::limits::visitor_block::WriteAttempt;
-use frontdesk_core::model_usage::ModelUsage;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::article_matcher::{SitePassages, StoredVector, VectorChange, VectorKey};
 use frontdesk_desk_core::articles::Article;

@@ -1,10 +1,10 @@
 //! Chats of visitors in the fake `sessions`, at times that a test sets.
 
 use crate::tests::demo_site_id;
-use frontdesk_core::addresses::{EMAIL_CHANNEL, SenderCheck};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     Command, ContactDetails, MessageOrigin, ReceivedMessage, StartRequest,
 };
+use frontdesk_core::addresses::{EMAIL_CHANNEL, SenderCheck};
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;

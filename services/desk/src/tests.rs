@@ -3,7 +3,6 @@
 use crate::attachments::store_tests::sample_attachment_record;
 use crate::{DeskError, DeskSettings, NewAgent, PasswordCost, StandaloneDesk};
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::audit::{AuditAction, AuditAuthor, AuditEntry, AuditQuery};
@@ -15,6 +14,7 @@ use frontdesk_desk_rpc::sign_in::{
     PasswordSignIn, SignInTimeAndAddress, TwoFactorProof, TwoFactorStep,
 };
 use frontdesk_desk_store::desk::DeskDatabase;
+use frontdesk_presence_core::AgentProfile;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::sqlite::DataFolder;
 use serde_json::json;

@@ -3,13 +3,13 @@
 use crate::error::DeskError;
 use crate::passwords::Password;
 use frontdesk_core::ids::QueueId;
-use frontdesk_core::presence::limits::MAX_CAPACITY;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::problem;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::size_limits;
 use frontdesk_desk_core::site::{SiteConfig, agents};
 use frontdesk_desk_rpc::people::{MAX_PASSWORD_BYTES, WEAK_PASSWORD_PROBLEM};
+use frontdesk_presence_core::limits::MAX_CAPACITY;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks::spawn_blocking;
 

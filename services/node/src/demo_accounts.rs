@@ -2,10 +2,10 @@
 
 use crate::announcement::DemoAccount;
 use crate::operator_identity::current_operator;
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_desk::{DeskError, DevAccount, NewAgent, Password, StandaloneDesk};
 use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_presence_core::AgentProfile;
 
 /// Capacity of an extra agent. Large enough for a load test with few agents.
 const EXTRA_AGENT_CAPACITY: u32 = 100;

@@ -1,6 +1,6 @@
 //! The roles that a process of a cluster can have.
 
-use frontdesk_core::presence::NodeRole;
+use frontdesk_presence_core::NodeRole;
 
 /// In the order in which a local cluster starts them. The names are those on the command line.
 #[derive(

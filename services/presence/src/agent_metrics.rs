@@ -2,7 +2,7 @@
 
 use super::metrics;
 use crate::PresenceGroup;
-use frontdesk_core::presence::{AgentStatus, PresenceState};
+use frontdesk_presence_core::{AgentStatus, PresenceState};
 use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
 

@@ -2,7 +2,7 @@
 //! command at each deadline, and sleeps in between.
 
 use crate::PresenceGroup;
-use frontdesk_core::presence::{PresenceAction, RequestId};
+use frontdesk_presence_core::{PresenceAction, RequestId};
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 use std::time::Duration;

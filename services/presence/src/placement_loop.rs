@@ -2,7 +2,7 @@
 //! their planned nodes, and completes interrupted membership changes. `core` calculates the plan.
 
 use crate::PresenceGroup;
-use frontdesk_core::presence::{
+use frontdesk_presence_core::{
     PresenceAction, PresenceRejection, PresenceReply, RequestId, plan_placement,
 };
 use frontdesk_runtime::clock::Clock;

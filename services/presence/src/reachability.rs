@@ -2,7 +2,7 @@
 //! only while it does so.
 
 use crate::PresenceGroup;
-use frontdesk_core::presence::{ClusterNode, NodeRole};
+use frontdesk_presence_core::{ClusterNode, NodeRole};
 use frontdesk_runtime::clock::Clock;
 use frontdesk_runtime::{CONFIRMATION_INTERVAL, Job, ReachabilityWatch};
 use std::sync::Arc;

@@ -2,10 +2,10 @@
 
 mod support;
 
-use frontdesk_core::presence::{PresenceRejection, PresenceReply};
 use frontdesk_presence::{
     GroupError, GroupSettings, PresenceGroup, RaftTransport, VoterRequest, VoterRequestKind,
 };
+use frontdesk_presence_core::{PresenceRejection, PresenceReply};
 use frontdesk_rpc::api::voter::MembershipChange;
 use std::sync::atomic::Ordering;
 use std::time::Duration;

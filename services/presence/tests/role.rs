@@ -2,12 +2,12 @@
 
 use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, ConnectionId, NodeId};
-use frontdesk_core::presence::{
-    AgentProfile, AgentStatus, AgentView, NodeRole, PresenceAction, build_node_id,
-};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_fakes::{conversation_id, demo_site};
 use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings};
+use frontdesk_presence_core::{
+    AgentProfile, AgentStatus, AgentView, NodeRole, PresenceAction, build_node_id,
+};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::presence::{NewAgentConnection, Presence, PresenceChange, ReserveRequest};
 use frontdesk_runtime::clock::Clock;

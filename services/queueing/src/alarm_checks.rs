@@ -2,9 +2,9 @@
 
 use crate::check_intervals::{CHECK_DELAY, MAX_CHECK_INTERVAL};
 use crate::site_state::SiteState;
-use frontdesk_core::conversation::AlarmInputs;
+use frontdesk_conversation::AlarmInputs;
+use frontdesk_conversation::queue::{DueAction, QueueAlarmSettings};
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::queue::{DueAction, QueueAlarmSettings};
 use frontdesk_core::silence::Reachability;
 use frontdesk_core::time::Timestamp;
 use std::time::Duration;

@@ -1,14 +1,14 @@
 //! Sends due alarms to conversations, which decide whether to raise them, and reads the state of
 //! conversations. Repeating either is harmless.
 
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::queue::DueAction;
+use frontdesk_conversation::{Command, CommandEnvelope, ConversationSummary};
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::limits::fair_slots::FairSlots;
 use frontdesk_core::principal::Origin;
-use frontdesk_core::queue::DueAction;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_telemetry::metric_catalog;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};

@@ -2,11 +2,11 @@
 //! restart get an estimate. This is optional: without it, estimates start with the first finished
 //! chats.
 
-use frontdesk_core::conversation_record::ConversationRecord;
+use frontdesk_conversation::conversation_record::ConversationRecord;
+use frontdesk_conversation_rpc::api::sessions::{ConversationPageStart, Sessions};
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{ConversationPageStart, Sessions};
 use std::collections::HashSet;
 
 /// How far back to read: two weeks contain each hour of the week twice.

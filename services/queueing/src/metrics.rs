@@ -1,7 +1,7 @@
 //! The role's metrics. Sites and queues must not be labels, because their number is unlimited.
 
-use frontdesk_core::conversation::{UnservedAction, UnservedReason};
-use frontdesk_core::queue::WaitEstimate;
+use frontdesk_conversation::queue::WaitEstimate;
+use frontdesk_conversation::{UnservedAction, UnservedReason};
 use frontdesk_core::time::Millis;
 use frontdesk_telemetry::metric_catalog;
 

@@ -2,12 +2,12 @@
 //! happens. Repeating a command is harmless.
 
 use crate::metrics;
-use frontdesk_core::conversation::{Command, CommandEnvelope, UnservedAction, UnservedReason};
+use frontdesk_conversation::{Command, CommandEnvelope, UnservedAction, UnservedReason};
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
 use frontdesk_core::limits::fair_slots::FairSlots;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::api::sessions::Sessions;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use std::collections::HashSet;

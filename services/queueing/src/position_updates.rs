@@ -1,10 +1,10 @@
 //! Remembers the last update sent to each waiting visitor, so that only relevant changes are sent.
 
+use frontdesk_conversation::queue::WaitEstimate;
+use frontdesk_conversation_rpc::api::queueing::QueuePosition;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::queue::WaitEstimate;
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
-use frontdesk_rpc::api::queueing::QueuePosition;
 use prost::Message as _;
 use std::collections::HashMap;
 

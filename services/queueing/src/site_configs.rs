@@ -1,8 +1,8 @@
 //! Keeps the configurations of all sites, so that the queues go on while `desk` is away.
 
-use frontdesk_core::engine_config::EngineConfig;
+use frontdesk_conversation::engine_config::EngineConfig;
+use frontdesk_conversation_rpc::api::sites::SiteDirectory;
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_runtime::changes::ChangedSites;
 use parking_lot::Mutex;

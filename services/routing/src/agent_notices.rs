@@ -5,11 +5,12 @@
 
 use crate::agent_views::AgentViews;
 use frontdesk_bus::{Bus, PublishOutcome};
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Offer};
+use frontdesk_conversation::{ConversationPhase, ConversationSummary, Offer};
+use frontdesk_conversation_proto::build_offer_push;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_proto::convert::{build_offer_push, trace_context_to_proto};
+use frontdesk_proto::convert::trace_context_to_proto;
 use frontdesk_proto::internal::{AgentNotice, Delivery, DeliveryBatch, delivery::Kind};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_telemetry::metric_catalog;

@@ -2,7 +2,7 @@
 //! capacity.
 
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, SiteId};
-use frontdesk_core::presence::{AgentStatus, AgentView, ReservationState};
+use frontdesk_presence_core::{AgentStatus, AgentView, ReservationState};
 use std::collections::HashMap;
 use std::sync::Arc;
 

@@ -1,10 +1,10 @@
 //! What the role gets from the process that starts it.
 
 use frontdesk_bus::Bus;
+use frontdesk_conversation_rpc::api::sessions::Sessions;
+use frontdesk_conversation_rpc::api::sites::SiteDirectory;
 use frontdesk_rpc::ShardOwnership;
 use frontdesk_rpc::api::presence::Presence;
-use frontdesk_rpc::api::sessions::Sessions;
-use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 

@@ -1,8 +1,8 @@
 //! Keeps the reasons for the newest routing decisions, for `explain_routing`. Their number is
 //! limited, and they are lost when the process ends.
 
+use frontdesk_conversation_rpc::api::routing::RoutingExplanation;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_rpc::api::routing::RoutingExplanation;
 use std::collections::{HashMap, VecDeque};
 
 /// Maximum number of agents in all stored decisions: 500,000 × 24 bytes = 12 MB.
@@ -60,10 +60,10 @@ impl RecentExplanations {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::agent_matching::{AgentVerdict, MatchTrace};
-    use frontdesk_core::skills::Skills;
+    use frontdesk_conversation::agent_matching::{AgentVerdict, MatchTrace};
     use frontdesk_core::time::Timestamp;
     use frontdesk_fakes::{agent_id, conversation_id};
+    use frontdesk_presence_core::skills::Skills;
 
     fn explanation_of(conversation: u128, agents: usize) -> RoutingExplanation {
         let chosen = (agent_id(1), AgentVerdict::Chosen);

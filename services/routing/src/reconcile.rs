@@ -12,14 +12,14 @@
 
 use crate::agent_views::has_active_reservation;
 use crate::saga::SagaRunner;
+use frontdesk_conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_conversation_rpc::api::paging::OpenConversationPager;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
-use frontdesk_core::presence::{AgentStatus, AgentView, ReservationState};
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::{AgentStatus, AgentView, ReservationState};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::paging::OpenConversationPager;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 

@@ -2,12 +2,12 @@
 
 use crate::agent_notices::{self, RoutingNotice};
 use crate::waiting_lines::WaitingLines;
+use frontdesk_conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, Seq, SiteId};
-use frontdesk_core::presence::AgentView;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::AgentView;
 use std::collections::{BTreeSet, HashMap};
 use uuid::Uuid;
 

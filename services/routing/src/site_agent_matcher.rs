@@ -7,18 +7,17 @@ use crate::metrics;
 use crate::operations::OperationRunner;
 use crate::routed_conversations::{HeldCapacity, RoutedConversations};
 use crate::saga::{OfferPlan, build_agent_queue_limit};
-use frontdesk_core::agent_matching::{
+use frontdesk_conversation::agent_matching::{
     self, AgentCandidate, MatchRequest, MatchingRules, ProposedAssignment,
 };
-use frontdesk_core::engine_config::EngineConfig;
+use frontdesk_conversation::engine_config::EngineConfig;
+use frontdesk_conversation::queue::{PriorityAndWeight, WaitingConversation};
+use frontdesk_conversation_rpc::api::routing::RoutingExplanation;
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::limits::offer_pace::OfferPace;
-use frontdesk_core::presence::AgentView;
-use frontdesk_core::principal::Participant;
-use frontdesk_core::queue::{PriorityAndWeight, WaitingConversation};
 use frontdesk_core::silence::Reachability;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::api::routing::RoutingExplanation;
+use frontdesk_presence_core::AgentView;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Instant;
@@ -249,7 +248,7 @@ fn build_offer_plan(
 ) -> Option<OfferPlan> {
     let view = agent_views.find_agent(&config.id, assignment.agent)?;
     let queue = config.queue_or_default(&assignment.queue)?;
-    let agent = Participant::from_agent_profile(view.id, &view.profile);
+    let agent = view.profile.to_participant(view.id);
     let routed = conversations.find_conversation(assignment.conversation);
     Some(OfferPlan {
         site: config.id.clone(),

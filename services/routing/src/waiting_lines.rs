@@ -3,9 +3,9 @@
 //! A queue's priority moves all its conversations alike, so it does not change their order. The
 //! entries are therefore kept without it, and need no update when a site's settings change.
 
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_conversation::queue::{OrderKey, PriorityAndWeight, WaitingConversation};
+use frontdesk_conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
-use frontdesk_core::queue::{OrderKey, PriorityAndWeight, WaitingConversation};
 use frontdesk_core::time::Timestamp;
 use std::collections::{BTreeMap, HashMap};
 

@@ -1,8 +1,8 @@
 //! Tells Health about a conversation that is damaged or set aside, without delaying the shards.
 
+use frontdesk_conversation_rpc::api::sites::SiteDirectory;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::api::sites::SiteDirectory;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;

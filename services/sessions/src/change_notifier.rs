@@ -16,10 +16,10 @@
 //! more. A shard also reports one after a panic, and when the journal has lost events.
 
 use crate::metrics::SessionsMetrics;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation_rpc::api::routing::ConversationObserver;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_rpc::api::routing::ConversationObserver;
 use frontdesk_rpc::{ApiError, FairReceiver, FairSender, fair_channel, with_deadline};
 use frontdesk_runtime::{Backoff, Pacer, Supervisor};
 use frontdesk_telemetry::traces::{TraceScope, TracedRole, run_in_trace_scope};

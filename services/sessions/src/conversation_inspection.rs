@@ -3,7 +3,7 @@
 use crate::service::SessionsService;
 use crate::shard_requests::ShardRequest;
 use crate::shard_statistics::ConversationView;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::access::SystemRight;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_rpc::ApiError;

@@ -3,16 +3,16 @@
 
 use crate::journal_calls::with_journal_timeout;
 use crate::service::SessionsService;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
-use frontdesk_core::ids::{Seq, SiteId};
-use frontdesk_core::principal::{Audience, Participant};
-use frontdesk_proto::convert::decode_event;
-use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::list_size::truncate_list_by_bytes;
-use frontdesk_rpc::api::sessions::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_conversation_proto::decode_event;
+use frontdesk_conversation_rpc::api::sessions::{
     ConversationFilter, ConversationPageStart, ConversationSummaryPage,
 };
+use frontdesk_core::ids::{Seq, SiteId};
+use frontdesk_core::principal::{Audience, Participant};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::list_size::truncate_list_by_bytes;
 use frontdesk_store::journal::{ConversationListQuery, RecordPage, RecordPageQuery};
 use futures::stream::{StreamExt as _, TryStreamExt as _, iter};
 use std::cmp::Reverse;

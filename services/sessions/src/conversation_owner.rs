@@ -6,16 +6,16 @@ use crate::service::SessionsService;
 use crate::shard_requests::{PendingCommand, ReadersToDetach, ShardRequest};
 use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::CommandEnvelope;
-use frontdesk_core::ids::{ConversationId, Epoch, NodeId};
-use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::command_reply::CommandReplyFuture;
-use frontdesk_rpc::api::sessions::{
+use frontdesk_conversation::CommandEnvelope;
+use frontdesk_conversation_rpc::api::command_reply::CommandReplyFuture;
+use frontdesk_conversation_rpc::api::sessions::{
     ConversationOwner, EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
     HintReaders,
 };
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::cluster::trace_context::TraceContext;
+use frontdesk_core::ids::{ConversationId, Epoch, NodeId};
+use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::traces;
 use std::time::Duration;
 use tokio::sync::oneshot;

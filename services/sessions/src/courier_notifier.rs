@@ -8,10 +8,10 @@
 //! them. A batch therefore takes only a few. For example, at 40,000 messages a second the first 256
 //! of each batch are pushed, and each of the others costs one read of an atomic number.
 
-use frontdesk_core::commit_log::CommitKind;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::commit_log::CommitKind;
+use frontdesk_conversation_rpc::api::courier::{Courier, PushedCommit};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::courier::{Courier, PushedCommit};
 use frontdesk_runtime::Pacer;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};

@@ -8,7 +8,7 @@ use crate::journal_calls::with_journal_timeout;
 use crate::service::SessionsService;
 use crate::shard::{encode_snapshot, payload_for_readers, replay_conversation};
 use crate::shard_requests::ShardRequest;
-use frontdesk_core::conversation::{ConversationSummary, OPENING_MESSAGE_SEQ};
+use frontdesk_conversation::{ConversationSummary, OPENING_MESSAGE_SEQ};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_rpc::ApiError;
 use frontdesk_store::journal::{

@@ -8,13 +8,13 @@ use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::service::{MAX_PAGE_BYTES, SessionsService};
 use crate::shard_requests::ShardRequest;
 use bytes::Bytes;
-use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::principal::Audience;
-use frontdesk_proto::convert::{disguise_outcome, encode_pushed_state};
-use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{
+use frontdesk_conversation_proto::{disguise_outcome, encode_pushed_state};
+use frontdesk_conversation_rpc::api::sessions::{
     EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
 };
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::principal::Audience;
+use frontdesk_rpc::ApiError;
 use frontdesk_store::journal::{Record, RecordPageQuery};
 
 impl SessionsService {

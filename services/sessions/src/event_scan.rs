@@ -4,11 +4,13 @@
 use crate::erasure::remove_content_from_page;
 use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::service::{MAX_PAGE_BYTES, SessionsService};
+use frontdesk_conversation_rpc::api::sessions::{
+    FollowedEvent, FollowedEventPage, ScannedEventPage,
+};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{FollowedEvent, FollowedEventPage, ScannedEventPage};
 use frontdesk_store::journal::{PageWithSummary, Record, RecordPageQuery};
 use prost::Message as _;
 use std::sync::Arc;

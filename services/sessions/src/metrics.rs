@@ -1,6 +1,7 @@
 //! The metrics of this role.
 
-use frontdesk_core::conversation::{CommandError, CommandOutcome};
+use frontdesk_conversation::CommandOutcome;
+use frontdesk_core::command_error::CommandError;
 use frontdesk_telemetry::metric_catalog::{self, Counter, Gauge, Histogram};
 
 #[derive(Clone)]

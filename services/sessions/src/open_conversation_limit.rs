@@ -2,7 +2,7 @@
 //! are only in memory, so a new owner of a shard does not know those of the previous one.
 
 use crate::journal_calls::with_journal_timeout;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     ConversationOpening, MAX_OPEN_CONVERSATIONS, PendingOpenings, may_open_conversation,
 };
 use frontdesk_core::rejection;

@@ -6,20 +6,20 @@ use crate::event_scan::decode_followed_page;
 use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::service::SessionsService;
 use async_trait::async_trait;
-use frontdesk_core::access::{ReadAuthority, SystemRight};
-use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{LogPage, LogPosition};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::{ReadAuthority, SystemRight};
+use frontdesk_conversation::commit_log::{LogPage, LogPosition};
+use frontdesk_conversation::erasure::{ErasedDataRemnants, PendingErasure};
+use frontdesk_conversation::{
     Command, CommandEnvelope, ConversationOpening, ConversationSummary, TimerFilter, TimerPosition,
 };
-use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
-use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
-use frontdesk_core::principal::{Audience, Origin};
-use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{
+use frontdesk_conversation_rpc::api::sessions::{
     ConversationFilter, ConversationOwner as _, ConversationPageStart, ConversationSummaryPage,
     FollowedEventPage, ScannedEventPage, Sessions, StatisticsRecordPage, TimerPage,
 };
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
+use frontdesk_core::principal::{Audience, Origin};
+use frontdesk_rpc::ApiError;
 use frontdesk_store::journal::ConversationListQuery;
 
 #[async_trait]

@@ -3,16 +3,17 @@
 use crate::mailboxes::MailboxRequest;
 use crate::shard_statistics::ConversationView;
 use bytes::Bytes;
-use frontdesk_core::access::ReadAuthority;
+use frontdesk_conversation::access::ReadAuthority;
+use frontdesk_conversation::{CommandEnvelope, CommandOutcome, ConversationSummary};
+use frontdesk_conversation_rpc::api::sessions::{
+    GatewayAttachReply, GatewayAttachRequest, HintReaders,
+};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{
-    CommandEnvelope, CommandError, CommandOutcome, ConversationSummary,
-};
+use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::{ConversationId, NodeId, SiteId};
 use frontdesk_core::principal::{Origin, Participant};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest, HintReaders};
 use frontdesk_store::journal::DedupKey;
 use frontdesk_telemetry::traces::{Span, TraceSpanKind, TracedRole};
 use tokio::sync::oneshot;

@@ -1,10 +1,10 @@
 //! Keeps the rules of all sites in memory, and loads them from `desk` when they change. A
 //! message must never wait for `desk`: while it is away, the last known rules apply.
 
-use frontdesk_core::engine_config::EngineConfig;
+use frontdesk_conversation::automation::rules::RuleEngine;
+use frontdesk_conversation::engine_config::EngineConfig;
+use frontdesk_conversation_rpc::api::sites::SiteDirectory;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::rules::RuleEngine;
-use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
 use std::collections::HashMap;
 use std::sync::Arc;

@@ -3,13 +3,13 @@
 
 use crate::journal_calls::with_journal_timeout;
 use crate::service::{MAX_PAGE_BYTES, SessionsService};
-use frontdesk_core::conversation::{ConversationSummary, QueuedReason};
-use frontdesk_core::conversation_record::{ConversationRecord, RecordBuilder};
+use frontdesk_conversation::conversation_record::{ConversationRecord, RecordBuilder};
+use frontdesk_conversation::{ConversationSummary, QueuedReason};
+use frontdesk_conversation_proto::decode_event;
+use frontdesk_conversation_rpc::api::sessions::{ConversationPageStart, StatisticsRecordPage};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
-use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::list_size::ListByteBudget;
-use frontdesk_rpc::api::sessions::{ConversationPageStart, StatisticsRecordPage};
 use frontdesk_store::journal::{ConversationListQuery, RecordPageQuery};
 use futures::stream::{StreamExt as _, iter};
 use std::sync::Arc;

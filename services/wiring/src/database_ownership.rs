@@ -14,7 +14,7 @@
 
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::Epoch;
-use frontdesk_core::presence::{
+use frontdesk_presence_core::{
     ForeignDatabase, Ownership, PresenceAction, StoredOwner, choose_epoch_offset, judge_ownership,
 };
 use frontdesk_rpc::api::cluster_view::ClusterView;

@@ -1,7 +1,7 @@
 //! Tells `sessions` which gateways have left the cluster for good.
 
 use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::NodeRole;
+use frontdesk_presence_core::NodeRole;
 use frontdesk_rpc::ClusterClient;
 use frontdesk_sessions::SessionsService;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,8 +1,8 @@
 //! Forwards changed conversations to roles that start later than sessions, and stop earlier.
 
 use async_trait::async_trait;
-use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_rpc::api::routing::ConversationObserver;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation_rpc::api::routing::ConversationObserver;
 use frontdesk_rpc::calls::trace_direct_call;
 use frontdesk_rpc::{ApiError, TracedMethod, call_meters};
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -4,6 +4,11 @@
 //! A process of a cluster uses those clients for its own roles too, because another node may own the
 //! shard. If the target turns out to be this process, the channel skips the network.
 
+use frontdesk_conversation_rpc::api::queueing::Queueing;
+use frontdesk_conversation_rpc::api::routing::{ConversationObserver, Routing};
+use frontdesk_conversation_rpc::api::sessions::Sessions;
+use frontdesk_conversation_rpc::api::sites::SiteDirectory;
+use frontdesk_conversation_rpc::{RemoteCourier, RemoteSessions};
 use frontdesk_desk_rpc::assistant::Assistant;
 use frontdesk_desk_rpc::courier::CourierCalls;
 use frontdesk_desk_rpc::desk::Desk;
@@ -13,14 +18,10 @@ use frontdesk_desk_rpc::remote_desk::RemoteDesk;
 use frontdesk_desk_rpc::statistics::Statistics;
 use frontdesk_desk_rpc::visitor_data::VisitorData;
 use frontdesk_rpc::api::presence::Presence;
-use frontdesk_rpc::api::queueing::Queueing;
-use frontdesk_rpc::api::routing::{ConversationObserver, Routing};
-use frontdesk_rpc::api::sessions::Sessions;
-use frontdesk_rpc::api::sites::SiteDirectory;
-use frontdesk_rpc::{ClusterClient, RemotePresence, RemoteSessions};
+use frontdesk_rpc::{ClusterClient, RemotePresence};
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::changes::ChangeFeed;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// On one machine, each role enters itself. An empty place gets a client of the cluster at its first
 /// use, so a simulation can fill it with a stand-in before.
@@ -39,6 +40,7 @@ pub struct Peers {
     pub courier: Option<CourierCalls>,
     pub assistant: Option<Arc<dyn Assistant>>,
     pub(crate) cluster: Option<Arc<ClusterClient>>,
+    remote_courier: OnceLock<Arc<RemoteCourier>>,
     pub(crate) client_tasks: Vec<Supervisor>,
 }
 
@@ -89,9 +91,16 @@ impl Peers {
     }
 
     pub(crate) fn courier(&self) -> CourierCalls {
-        let role =
-            self.courier.clone().unwrap_or_else(|| CourierCalls::answered_by(self.cluster()));
+        let role = self
+            .courier
+            .clone()
+            .unwrap_or_else(|| CourierCalls::answered_by(self.remote_courier(), self.cluster()));
         role.with_deadlines()
+    }
+
+    /// A process has only one, because it keeps the order of the pushes.
+    pub(crate) fn remote_courier(&self) -> Arc<RemoteCourier> {
+        self.remote_courier.get_or_init(|| Arc::new(RemoteCourier::new(self.cluster()))).clone()
     }
 
     pub(crate) fn assistant(&self) -> Arc<dyn Assistant> {

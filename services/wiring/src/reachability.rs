@@ -4,10 +4,10 @@
 //! On one machine that is the case while the port is open and the process gets to run. A process of
 //! a cluster may well run while nobody can be served, so it looks at the other roles.
 
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_presence::has_roles_for_clients;
 use frontdesk_rpc::api::presence::Presence;
-use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_rpc::{ApiError, ClusterClient};
 use frontdesk_runtime::clock::Clock;
 use frontdesk_runtime::{CONFIRMATION_INTERVAL, Job, ReachabilityWatch};

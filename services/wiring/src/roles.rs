@@ -3,9 +3,11 @@
 use crate::departed_gateways::forget_departed_gateways;
 use crate::wiring::Wiring;
 use frontdesk_assistant::{AssistantService, BuiltInModel};
+use frontdesk_conversation_rpc::RemoteConversationObserver;
+use frontdesk_conversation_rpc::api::routing::ConversationObserver;
+use frontdesk_conversation_rpc::local_roles::{add_queueing, add_routing, add_sessions};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;
-use frontdesk_core::presence::NodeRole;
 use frontdesk_courier::{
     COURIER_SCHEMAS, COURIER_TABLES, CourierDeps, CourierSettings, CourierStartError,
     PublishToGatewaysFn,
@@ -20,10 +22,10 @@ use frontdesk_desk_store::desk::{DeskDatabase, Schema};
 use frontdesk_gateway::{
     AttachmentBlobs, DirectDeliveryFallbackBus, GatewayDeps, ReadinessCheck, count_presence_rejoins,
 };
+use frontdesk_presence_core::NodeRole;
 use frontdesk_queueing::{QueueingDeps, QueueingService, QueueingSettings};
 use frontdesk_routing::{RoutingDeps, RoutingService, RoutingSettings};
-use frontdesk_rpc::api::routing::ConversationObserver;
-use frontdesk_rpc::{RemoteConversationObserver, ShardOwnership};
+use frontdesk_rpc::ShardOwnership;
 use frontdesk_runtime::changes::HasChangeFeed as _;
 use frontdesk_runtime::outbound::OutboundClient;
 use frontdesk_runtime::with_clone;
@@ -66,7 +68,7 @@ impl Wiring {
 
         self.peers.enter_role(|peers| peers.sessions = Some(sessions.clone()));
         self.shard_hosts.push((NodeRole::Sessions, sessions.clone()));
-        self.serve(|services| services.add_sessions(sessions.clone()));
+        self.serve(|services| add_sessions(services, sessions.clone()));
         let stopping = sessions.clone();
         self.on_stop(async move { stopping.stop().await });
         Ok(sessions)
@@ -97,7 +99,7 @@ impl Wiring {
 
         self.peers.enter_role(|peers| peers.queueing = Some(queueing.clone()));
         self.shard_hosts.push((NodeRole::Queueing, queueing.clone()));
-        self.serve(|services| services.add_queueing(queueing.clone()));
+        self.serve(|services| add_queueing(services, queueing.clone(), queueing.clone()));
         self.on_stop(async move { tasks.stop().await });
         queueing
     }
@@ -115,7 +117,7 @@ impl Wiring {
 
         self.peers.enter_role(|peers| peers.routing = Some(routing.clone()));
         self.shard_hosts.push((NodeRole::Routing, routing.clone()));
-        self.serve(|services| services.add_routing(routing.clone()));
+        self.serve(|services| add_routing(services, routing.clone(), routing.clone()));
         self.on_stop(async move { tasks.stop().await });
         routing
     }
@@ -203,8 +205,8 @@ impl Wiring {
         let courier = frontdesk_courier::start_courier(deps, settings)?;
 
         self.peers.enter_role(|peers| peers.courier = Some(courier.calls()));
-        if let Some(cluster) = &self.peers.cluster {
-            cluster.set_own_courier(&courier.calls().notices);
+        if self.peers.cluster.is_some() {
+            self.peers.remote_courier().set_own_courier(&courier.calls().notices);
         }
         self.shard_hosts.push((NodeRole::Courier, courier.shard_host()));
         self.serve(|services| serve_courier(services, courier.calls()));

@@ -11,10 +11,10 @@ use frontdesk_bus::NumberedBus;
 use frontdesk_bus::OwnGatewayBus;
 use frontdesk_bus::SendDirectlyFn;
 use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::NodeRole;
 use frontdesk_desk_rpc::change_polling::poll_change_log;
 use frontdesk_gateway::PUBLISHER_ROLES;
 use frontdesk_presence::PresenceService;
+use frontdesk_presence_core::NodeRole;
 use frontdesk_rpc::{
     ChannelPool, ClusterClient, ClusterSettings, DirectDeliverySender, LocalRoles, OwnServices,
     ShardHost, follow_placement,

@@ -10,12 +10,12 @@ use crate::cluster::linearizability::presence_group::{
 use crate::cluster::linearizability::proxied_network::{HostNumber, ProxiedNetwork};
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId, SiteId};
-use frontdesk_core::presence::{
+use frontdesk_core::time::Millis;
+use frontdesk_presence::PresenceService;
+use frontdesk_presence_core::{
     AgentKey, AgentProfile, AgentStatus, AgentView, NodeRole, PresenceAction, PresenceRejection,
     build_node_id,
 };
-use frontdesk_core::time::Millis;
-use frontdesk_presence::PresenceService;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::presence::{NewAgentConnection, Presence as _, ReserveRequest};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};

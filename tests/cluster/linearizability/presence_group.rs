@@ -1,8 +1,8 @@
 //! Runs voters of the presence group in this process, and connects to them like other processes do.
 
 use crate::cluster::linearizability::proxied_network::{HostNumber, ProxiedNetwork};
-use frontdesk_core::presence::build_node_id;
 use frontdesk_presence::{FounderSettings, GrpcRaftTransport, PresenceService, PresenceSettings};
+use frontdesk_presence_core::build_node_id;
 use frontdesk_rpc::api::voter::{MembershipChange, VoterId};
 use frontdesk_rpc::{ClusterClient, ClusterSettings, LocalRoles, RemotePresence};
 use frontdesk_runtime::Supervisor;

@@ -1,9 +1,9 @@
 //! Counts the calls to the fakes, and lets them fail.
 
+use frontdesk_conversation_rpc::api::queueing::Queueing;
+use frontdesk_conversation_rpc::api::routing::Routing;
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::queueing::Queueing;
-use frontdesk_rpc::api::routing::Routing;
-use frontdesk_rpc::api::sessions::Sessions;
 use futures::future::{BoxFuture, FutureExt as _};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;

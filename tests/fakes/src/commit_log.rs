@@ -1,6 +1,6 @@
 //! The commit log of the fake `sessions`. It has one track, and one row for each command.
 
-use frontdesk_core::commit_log::{
+use frontdesk_conversation::commit_log::{
     LogCoverage, LogEntry, LogMark, LogPage, LogPosition, MergedEntries,
 };
 

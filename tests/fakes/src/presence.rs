@@ -4,7 +4,7 @@ use crate::{Calls, demo_site, test_gateway_id};
 use async_trait::async_trait;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AgentId, ConnectionId, SiteId};
-use frontdesk_core::presence::{
+use frontdesk_presence_core::{
     AgentKey, AgentProfile, AgentStatus, AgentView, NodeRole, PresenceAction, PresenceCommand,
     PresenceReply, PresenceState, RequestId,
 };

@@ -2,12 +2,12 @@
 
 use crate::{Calls, demo_site};
 use async_trait::async_trait;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::queue::{PriorityAndWeight, SiteQueues};
+use frontdesk_conversation_rpc::api::queueing::{QueueKey, QueuePosition, QueueView, Queueing};
+use frontdesk_conversation_rpc::api::routing::ConversationObserver;
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
-use frontdesk_core::queue::{PriorityAndWeight, SiteQueues};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::queueing::{QueueKey, QueuePosition, QueueView, Queueing};
-use frontdesk_rpc::api::routing::ConversationObserver;
 use parking_lot::Mutex;
 use std::sync::Arc;
 

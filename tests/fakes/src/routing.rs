@@ -2,11 +2,11 @@
 
 use crate::{Calls, FakeSessions};
 use async_trait::async_trait;
-use frontdesk_core::conversation::{AssignRequest, Command, ConversationSummary, OfferOutcome};
+use frontdesk_conversation::{AssignRequest, Command, ConversationSummary, OfferOutcome};
+use frontdesk_conversation_rpc::api::routing::{Routing, RoutingExplanation};
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, SiteId};
 use frontdesk_core::principal::{Origin, Participant, Principal};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::routing::{Routing, RoutingExplanation};
 use std::sync::Arc;
 
 pub struct FakeRouting {

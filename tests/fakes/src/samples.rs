@@ -1,10 +1,10 @@
 //! Ids, people and commands that many tests need.
 
-use frontdesk_core::conversation::{Command, StartRequest};
+use frontdesk_conversation::{Command, StartRequest};
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, QueueId, SiteId};
-use frontdesk_core::presence::build_node_id;
 use frontdesk_core::principal::{Principal, ReadableQueues, UserRole};
 use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::build_node_id;
 use uuid::Uuid;
 
 pub fn agent_id(n: u128) -> AgentId {

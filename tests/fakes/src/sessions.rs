@@ -4,17 +4,18 @@ use crate::commit_log::FakeCommitLog;
 use crate::{Calls, FakeQueueing, demo_site, start_request, test_gateway_id};
 use bytes::Bytes;
 use frontdesk_bus::{Bus as _, LocalBus};
-use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{CommitKind, LogEntry};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::automation::rules::RuleEngine;
+use frontdesk_conversation::commit_log::{CommitKind, LogEntry};
+use frontdesk_conversation::erasure::PendingErasure;
+use frontdesk_conversation::{
     Command, CommandOutcome, Conversation, ConversationSummary, Event, EventBody, VisitorConnection,
 };
-use frontdesk_core::erasure::PendingErasure;
+use frontdesk_conversation_proto::encode_event;
+use frontdesk_conversation_rpc::api::routing::ConversationObserver;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, OfferId, Seq};
 use frontdesk_core::principal::{Audience, Origin, Participant, Principal};
-use frontdesk_core::rules::RuleEngine;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_proto::convert::encode_event;
 use frontdesk_proto::internal::delivery::Kind;
 use frontdesk_proto::internal::{
     AgentNotice, Delivery, DeliveryBatch, EventDelivery, HintDelivery,
@@ -22,7 +23,6 @@ use frontdesk_proto::internal::{
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{ServerFrame, TypingPush};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::routing::ConversationObserver;
 use frontdesk_runtime::clock::Clock;
 use futures::FutureExt as _;
 use parking_lot::Mutex;

@@ -3,27 +3,27 @@
 use crate::FakeSessions;
 use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::access::{ReadAuthority, SystemRight};
-use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{LogPage, LogPosition};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::{ReadAuthority, SystemRight};
+use frontdesk_conversation::commit_log::{LogPage, LogPosition};
+use frontdesk_conversation::conversation_record::RecordBuilder;
+use frontdesk_conversation::erasure::{ErasedDataRemnants, PendingErasure};
+use frontdesk_conversation::{
     Command, CommandEnvelope, ConversationOpening, ConversationSummary, Event, TimerFilter,
     TimerPosition, may_open_conversation,
 };
-use frontdesk_core::conversation_record::RecordBuilder;
-use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
-use frontdesk_core::ids::{ConversationId, NodeId, Seq, SiteId, VisitorId};
-use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
-use frontdesk_proto::ApiError;
-use frontdesk_proto::convert::{encode_event, event_to_proto};
-use frontdesk_proto::v1::ServerFrame;
-use frontdesk_rpc::api::command_reply::CommandReplyFuture;
-use frontdesk_rpc::api::sessions::{
+use frontdesk_conversation_proto::{encode_event, event_to_proto};
+use frontdesk_conversation_rpc::api::command_reply::CommandReplyFuture;
+use frontdesk_conversation_rpc::api::sessions::{
     ConversationFilter, ConversationOwner, ConversationPageStart, ConversationSummaryPage,
     EventPage, EventPageEntry, EventPageQuery, FollowedEvent, FollowedEventPage,
     GatewayAttachReply, GatewayAttachRequest, HintReaders, ScannedEventPage, Sessions,
     StatisticsRecordPage, TimerPage,
 };
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::ids::{ConversationId, NodeId, Seq, SiteId, VisitorId};
+use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
+use frontdesk_proto::ApiError;
+use frontdesk_proto::v1::ServerFrame;
 use prost::Message as _;
 use std::cmp::Reverse;
 use tokio::sync::broadcast;
@@ -54,7 +54,7 @@ impl FakeSessions {
             reader.is_none_or(|r| {
                 r.site == s.site
                     && (r.role != UserRole::Visitor || r.id == s.visitor.id)
-                    && (s.phase.is_live() || r.is_within_limits(s))
+                    && (s.phase.is_live() || s.is_within_limits_of(&r))
             })
         };
         summary.filter(is_visible).ok_or_else(|| ApiError::NotFound("conversation".into()))

@@ -3,12 +3,12 @@
 use crate::calls::Calls;
 use crate::samples::{demo_site, queue_id};
 use async_trait::async_trait;
-use frontdesk_core::engine_config::EngineConfig;
+use frontdesk_conversation::engine_config::EngineConfig;
+use frontdesk_conversation::queue_config::QueueConfig;
+use frontdesk_conversation_rpc::api::sites::SiteDirectory;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::ApiError;
-use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_rpc::with_deadline;
 use frontdesk_runtime::changes::{
     Change, ChangeFeed, ChangeTopic, ChangeVersion, ChangedSites, HasChangeFeed,

@@ -5,16 +5,14 @@ use crate::fuzz_target::{FuzzTarget, new_fuzz_target};
 use crate::round_trip::fuzz_protobuf;
 use crate::storage_decoders;
 use frontdesk_bus::fuzzing as bus;
-use frontdesk_core::conversation::{self, CommandEnvelope};
-use frontdesk_core::presence::PresenceCommand;
+use frontdesk_conversation::CommandEnvelope;
+use frontdesk_conversation_proto::{decode_command_envelope, encode_command_envelope};
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_rpc::fuzzing as rpc;
 use frontdesk_gateway::fuzzing as gateway;
 use frontdesk_presence::fuzzing as presence;
-use frontdesk_proto::convert::{
-    decode_command_envelope, encode_command_envelope, error_from_failure, error_to_failure,
-    trace_context_from_proto,
-};
+use frontdesk_presence_core::PresenceCommand;
+use frontdesk_proto::convert::{error_from_failure, error_to_failure, trace_context_from_proto};
 use frontdesk_proto::internal::owner_request::Request;
 use frontdesk_proto::internal::{
     CallVoterRequest, DeliverRequest, DeliveryBatch, Failure, OpenLinkRequest, OwnerHint,
@@ -116,7 +114,7 @@ fn sample_link_requests() -> Vec<u8> {
 
 fn sample_resolve_command() -> Vec<u8> {
     let conversation = SAMPLE_ID.parse().expect("the id is missing");
-    let command = conversation::Command::RESOLVE;
+    let command = frontdesk_conversation::Command::RESOLVE;
     encode_command_envelope(&CommandEnvelope { conversation, origin: Origin::System, command })
         .to_vec()
 }

@@ -4,7 +4,7 @@
 use crate::fuzz_target::{FuzzTarget, new_fuzz_target};
 use crate::round_trip::{fuzz_json, fuzz_text, parse_bytes};
 use frontdesk_bus::RedisSettings;
-use frontdesk_core::opening_hours::{OpeningHours, OpeningShift};
+use frontdesk_conversation::opening_hours::{OpeningHours, OpeningShift};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_desk_core::statistics::Dimension;

@@ -2,13 +2,13 @@
 
 use crate::fuzz_target::{FuzzTarget, new_fuzz_target};
 use crate::round_trip::fuzz_json;
-use frontdesk_core::conversation::{Command, Conversation, StartRequest};
+use frontdesk_conversation::{Command, Conversation, StartRequest};
+use frontdesk_conversation_proto::{decode_event, encode_event};
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::{Origin, Principal, ReadableQueues, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::SiteConfig;
-use frontdesk_proto::convert::{decode_event, encode_event};
+use frontdesk_presence_core::AgentProfile;
 use frontdesk_proto::v1::Event;
 use frontdesk_store::sqlite::fuzzing as store;
 use prost::Message as _;
@@ -17,7 +17,7 @@ use uuid::Uuid;
 pub(crate) fn storage_fuzz_targets() -> Vec<FuzzTarget> {
     let (conversation, _) = sample_conversation();
     let snapshot = serde_json::to_vec(&conversation).expect("cannot encode the sample as JSON");
-    let summary = frontdesk_proto::convert::encode_summary(&conversation.summary());
+    let summary = frontdesk_conversation_proto::encode_summary(&conversation.summary());
     let [group, segment] = store::sample_group_and_segment();
     let site = r#"{"id":"demo","title":"Demo","widget_key":"k","origins":["*"],
         "widget":{"texts":{},"show_typing_text":false},

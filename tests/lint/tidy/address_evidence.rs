@@ -20,7 +20,7 @@ const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
         &[
             "conversation/parts/correspondents.rs",
             "conversation/values/customer.rs",
-            "proto/src/wire/irregular.rs",
+            "services/lib/conversation-proto/src/wire/irregular.rs",
         ],
     ),
     (

@@ -5,22 +5,38 @@ use crate::{assert_no_violations, run_program};
 use serde::Deserialize;
 
 /// Crates that all roles may import.
-const ENGINE_CRATES: [&str; 8] =
-    ["bus", "core", "macros", "proto", "rpc", "runtime", "store", "telemetry"];
+const ENGINE_CRATES: [&str; 12] = [
+    "bus",
+    "conversation",
+    "conversation-proto",
+    "conversation-rpc",
+    "core",
+    "macros",
+    "presence-core",
+    "proto",
+    "rpc",
+    "runtime",
+    "store",
+    "telemetry",
+];
+/// The crates with the rules, which may only process data.
+const PURE_CRATES: [&str; 4] = ["conversation", "core", "desk-core", "presence-core"];
 /// The roles of the engine must not import these, not even in their tests.
 const DESK_CRATES: [&str; 3] = ["desk-core", "desk-rpc", "desk-store"];
 /// No role may import another.
 const ROLE_CRATES: [&str; 8] =
     ["assistant", "courier", "desk", "gateway", "presence", "queueing", "routing", "sessions"];
 
-/// Dependencies that `core` and `desk-core` may have. They only process data, without waiting,
+/// Dependencies that `PURE_CRATES` may have. They only process data, without waiting,
 /// clocks, random numbers or input and output. `jiff` is built with its own time zones and without
 /// access to those of the machine. `boon` gets a loader that reads nothing.
-const PURE_DEPENDENCIES: [&str; 22] = [
+const PURE_DEPENDENCIES: [&str; 24] = [
     "base64",
     "boon",
     "derive_more",
+    "frontdesk-conversation",
     "frontdesk-core",
+    "frontdesk-presence-core",
     "hashlink",
     "html5gum",
     "humantime",
@@ -62,29 +78,38 @@ struct CargoDependency {
 /// The crates of this repository that this one may import.
 fn allowed_imports(package: &str) -> Vec<&'static str> {
     let shared = [ENGINE_CRATES.as_slice(), &DESK_CRATES].concat();
+    let base = ["core", "presence-core", "proto"];
+    let conversation =
+        [&base[..], &["conversation", "conversation-proto", "runtime", "telemetry"]].concat();
     match package {
         "codegen" | "embeddings" | "macros" | "schema" | "text-file" | "web" | "tidy"
         | "workspace-hack" => {
             vec![]
         }
-        "core" => vec!["codegen"],
-        "telemetry" => vec!["core"],
-        "proto" => vec!["codegen", "core", "schema"],
+        "core" => vec![],
+        "presence-core" => vec!["core"],
+        "telemetry" => vec!["core", "presence-core"],
+        "proto" => vec!["core", "presence-core", "schema"],
         "runtime" => vec!["core", "telemetry", "text-file"],
         "bus" => vec!["core", "runtime", "telemetry"],
-        "store" => vec!["core", "proto", "runtime", "telemetry"],
-        "rpc" => vec!["core", "proto", "runtime", "telemetry"],
-        "desk-core" => vec!["core"],
-        "desk-rpc" => vec!["core", "desk-core", "proto", "rpc", "runtime", "telemetry"],
-        "desk-store" => vec!["core", "desk-core", "proto", "runtime", "store", "telemetry"],
-        "presence" | "queueing" | "routing" | "sessions" => ENGINE_CRATES.to_vec(),
+        "rpc" => [&base[..], &["runtime", "telemetry"]].concat(),
+        "presence" => [&base[..], &["macros", "rpc", "runtime", "telemetry"]].concat(),
+        // No crate above may know the conversation, so that a change of it recompiles none of them.
+        "conversation" => vec!["codegen", "core", "presence-core"],
+        "conversation-proto" => [&base[..], &["codegen", "conversation"]].concat(),
+        "conversation-rpc" => [&conversation[..], &["rpc"]].concat(),
+        "store" => conversation,
+        "desk-core" => vec!["conversation", "core", "presence-core"],
+        "desk-rpc" => [&conversation[..], &["conversation-rpc", "desk-core", "rpc"]].concat(),
+        "desk-store" => [&conversation[..], &["desk-core", "store"]].concat(),
+        "queueing" | "routing" | "sessions" => ENGINE_CRATES.to_vec(),
         // The gateway serves the web pages.
         "gateway" => [shared.as_slice(), &["web"]].concat(),
         "assistant" => [shared.as_slice(), &["embeddings"]].concat(),
         role if ROLE_CRATES.contains(&role) => shared,
         "wiring" => [shared.as_slice(), &ROLE_CRATES].concat(),
         "node" => [shared.as_slice(), &ROLE_CRATES, &["client", "web", "wiring"]].concat(),
-        "fakes" => vec!["bus", "core", "proto", "rpc", "runtime"],
+        "fakes" => [&conversation[..], &["bus", "conversation-rpc", "rpc"]].concat(),
         "desk-fakes" => [shared.as_slice(), &["fakes"]].concat(),
         "client" => vec!["schema"],
         "loadtest" => vec!["client", "proto", "text-file"],
@@ -143,9 +168,10 @@ fn crates_have_only_allowed_imports() {
 #[test]
 fn core_has_no_async_clock_or_io() {
     let packages = read_workspace_packages();
-    let is_core = |p: &&CargoPackage| ["frontdesk-core", "frontdesk-desk-core"].contains(&&*p.name);
+    let is_core =
+        |p: &&CargoPackage| crate_short_name(&p.name).is_some_and(|n| PURE_CRATES.contains(&n));
     let cores: Vec<_> = packages.iter().filter(is_core).collect();
-    assert_eq!(cores.len(), 2, "a crate of pure rules has another name");
+    assert_eq!(cores.len(), PURE_CRATES.len(), "a crate of pure rules has another name");
     // The build script runs the code generator, of which nothing ends up in the binary.
     let is_generator =
         |d: &CargoDependency| d.name == "frontdesk-codegen" && d.kind.as_deref() == Some("build");
@@ -180,7 +206,7 @@ fn core_has_no_async_clock_or_io() {
     ];
     let mut violations = Vec::new();
     for file in crate::read_files_with_endings(&[".rs"]) {
-        let folders = ["services/lib/core/src/", "services/lib/desk-core/src/"];
+        let folders = PURE_CRATES.map(|name| format!("services/lib/{name}/src/"));
         if !folders.iter().any(|folder| file.path.starts_with(folder))
             || file.path.contains("tests")
         {

@@ -30,7 +30,7 @@ const SHARED_PATHS: &[(&str, &str, [&str; 2])] = &[
     (
         "TryRules",
         ".select_rules(",
-        ["lib/desk-core/src/rule_replay.rs", "lib/core/src/conversation/reactions/rules.rs"],
+        ["lib/desk-core/src/rule_replay.rs", "lib/conversation/src/automation/reactions/rules.rs"],
     ),
 ];
 const STAFF_EMAILS: &str = "courier/src/email/outgoing/staff_emails.rs";

@@ -2,14 +2,12 @@
 //! type has its test beside it. See `tests/stored/README.md`.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use frontdesk_core as model;
-use frontdesk_core::ids::Seq;
-use frontdesk_desk_core as desk_model;
-use frontdesk_desk_core::statistics::{CountStatistic, Dimension, DurationStatistic};
-use frontdesk_fakes::{check_stored_samples_with, test_stored_samples};
-use frontdesk_proto::convert::{
+use frontdesk_conversation_proto::{
     decode_event, decode_summary, encode_event, encode_summary, event_from_proto, event_to_proto,
 };
+use frontdesk_core::ids::Seq;
+use frontdesk_desk_core::statistics::{CountStatistic, Dimension, DurationStatistic};
+use frontdesk_fakes::{check_stored_samples_with, test_stored_samples};
 use frontdesk_proto::v1;
 use frontdesk_tests::caller::live_requests;
 use prost_reflect::{FieldDescriptor, MessageDescriptor};
@@ -18,21 +16,21 @@ use std::collections::BTreeSet;
 use strum::IntoEnumIterator as _;
 
 test_stored_samples! {
-    agent_profile: model::presence::AgentProfile,
-    article: desk_model::articles::Article,
-    attachment_state: desk_model::site::AttachmentState,
-    block_details: model::limits::visitor_block::VisitorBlockDetails,
-    call: desk_model::voice_calls::VoiceCallState,
-    config_version: desk_model::site::history::ConfigVersion,
-    counted_step: model::rules::counts::CountedStep,
-    customer: desk_model::customers::CustomerRecord,
+    agent_profile: frontdesk_presence_core::AgentProfile,
+    article: frontdesk_desk_core::articles::Article,
+    attachment_state: frontdesk_desk_core::site::AttachmentState,
+    block_details: frontdesk_core::limits::visitor_block::VisitorBlockDetails,
+    call: frontdesk_desk_core::voice_calls::VoiceCallState,
+    config_version: frontdesk_desk_core::site::history::ConfigVersion,
+    counted_step: frontdesk_conversation::automation::rules::counts::CountedStep,
+    customer: frontdesk_desk_core::customers::CustomerRecord,
     kept_out_email: v1::KeptOutEmail,
-    link_purpose: desk_model::identity::password_link::LinkPurpose,
+    link_purpose: frontdesk_desk_core::identity::password_link::LinkPurpose,
     review: v1::Review,
-    two_factor: desk_model::identity::two_factor::TwoFactorState,
-    site: desk_model::site::SiteConfig,
-    staff_role: desk_model::site::agents::StaffRole,
-    user_role: model::principal::UserRole,
+    two_factor: frontdesk_desk_core::identity::two_factor::TwoFactorState,
+    site: frontdesk_desk_core::site::SiteConfig,
+    staff_role: frontdesk_desk_core::site::agents::StaffRole,
+    user_role: frontdesk_core::principal::UserRole,
     view_query: v1::ListConversationsRequest,
 }
 

@@ -3,7 +3,6 @@
 use super::{CALLER_CASES, CallerRole, ConversationScope};
 use frontdesk_client::Transport;
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk::{DeskSettings, NewAgent, PasswordCost, StandaloneDesk};
@@ -11,6 +10,7 @@ use frontdesk_desk_core::identity::oidc_identity::{OidcIdentity, ProviderEmailTr
 use frontdesk_desk_rpc::desk::Desk as _;
 use frontdesk_desk_rpc::sign_in::ProviderSignIn;
 use frontdesk_desk_store::desk::DeskDatabase;
+use frontdesk_presence_core::AgentProfile;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
     AgentStatus, ApiKeyScope, CreateApiKeyRequest, ListAuditEntriesRequest, SignInRequest,

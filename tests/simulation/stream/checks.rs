@@ -3,10 +3,10 @@
 
 use crate::stream::processes::{COURIER_COUNT, StreamCluster};
 use crate::stream::receiver::{AcceptedEvent, FAILING_WEBHOOK, SimulatedReceiver, WEBHOOK_NAMES};
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Event};
+use frontdesk_conversation::{ConversationPhase, ConversationSummary, Event};
+use frontdesk_conversation_proto::{decode_event, event_to_proto};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_desk_core::search::EntryTerms;
-use frontdesk_proto::convert::{decode_event, event_to_proto};
 use frontdesk_store::journal::Record;
 use rusqlite::Connection;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,7 @@
 //! Bugs that the checks must find. The product has no switches for them, so each is imitated from
 //! outside: in the pages of the log, by a trigger in the desk's database, or at the webhook.
 
-use frontdesk_core::commit_log::{LogCoverage, LogPage};
+use frontdesk_conversation::commit_log::{LogCoverage, LogPage};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum StreamBug {

@@ -1,7 +1,7 @@
 //! The commands of visitors and staff. Most chats get only a few, because any later event makes a
 //! courier catch up with a conversation, and would so hide one that it has missed.
 
-use frontdesk_core::conversation::{Command, CommandEnvelope};
+use frontdesk_conversation::{Command, CommandEnvelope};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_fakes::{conversation_id, new_message, start_request, test_principal};

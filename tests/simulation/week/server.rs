@@ -7,7 +7,6 @@ use crate::week::calendar::{DAY, read_clock};
 use async_trait::async_trait;
 use frontdesk_assistant::BuiltInModel;
 use frontdesk_core::ids::{AttachmentId, SiteId};
-use frontdesk_core::presence::build_node_id;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_store::attachments::{
     AttachmentBody, AttachmentError, AttachmentStore, IncomingFile,
@@ -15,6 +14,7 @@ use frontdesk_desk_store::attachments::{
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_gateway::{AttachmentBlobs, FileChunks, Gateway, RunningGateway};
 use frontdesk_presence::{LocalRouter, MemoryDisk, PresenceService, PresenceSettings, VoterDisk};
+use frontdesk_presence_core::build_node_id;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::{CONFIRMATION_INTERVAL, ReachabilityWatch};
 use frontdesk_store::journal::Journal;

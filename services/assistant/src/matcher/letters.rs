@@ -2,8 +2,8 @@
 //! and compound words, and need no knowledge of the language.
 
 use super::classifier::{FeatureVector, normalize};
+use frontdesk_conversation::content::text::{fold_words, is_unspaced};
 use frontdesk_core::shortened::Shortened;
-use frontdesk_core::text::{fold_words, is_unspaced};
 use std::collections::HashMap;
 
 /// Up to four characters, with 32 bits for each.

@@ -5,9 +5,9 @@ use super::site_index::{IndexVersion, SiteIndex, SiteMeanings};
 use super::{SiteArticleMatchers, task_failure};
 use crate::matcher::{Embedding, Matcher, Meanings};
 use crate::models::{EmbeddingModel, EmbeddingWork};
+use frontdesk_conversation::content::text::fold_words;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::stable_hash::hash_bytes;
-use frontdesk_core::text::fold_words;
 use frontdesk_desk_core::article_matcher::{
     ArticleMatch, FoundSection, FoundSections, MAX_MATCHED_QUESTIONS, MIN_OFFER_CONFIDENCE,
     Passage, PassageKind, Procedure, cut_matched_text,

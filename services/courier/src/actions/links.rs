@@ -3,9 +3,9 @@
 
 use super::has_released_address;
 use crate::CourierContext;
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
+use frontdesk_conversation::content::payment_cards::mask_card_numbers;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_core::actions::{ActionForm, ActionPage, ActionProposal};
 use frontdesk_desk_rpc::api_keys::hash_secret;

@@ -7,7 +7,7 @@ pub(super) mod shop;
 
 use crate::CourierContext;
 use crate::signed_requests::{DeliveryError, WebhookSender};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     ActionReport, AfterAction, Command, ConversationSummary, EndedAction, PendingAction,
 };
 use frontdesk_core::health_kind::HealthKind;

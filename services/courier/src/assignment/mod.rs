@@ -4,8 +4,9 @@
 
 use crate::CourierContext;
 use crate::follow::{CourierJob, FailureStreak};
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{Command, CommandEnvelope, ConversationSummary};
+use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_core::attention::PossibleAssignees;
@@ -14,7 +15,6 @@ use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_store::desk::{Row, StoreResult, Versioned};
 use frontdesk_desk_store::sql;
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::api::sessions::ConversationFilter;
 use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_runtime::changes::{ChangeTopic, FeedRevision};
 use frontdesk_telemetry::WorkCause;

@@ -2,7 +2,7 @@
 //! run here: it only becomes a proposal.
 
 use super::turn::AssistantTurn;
-use frontdesk_core::conversation::AssistantReply;
+use frontdesk_conversation::AssistantReply;
 use frontdesk_desk_core::actions::{
     ActionConfig, ActionCustomer, ActionOutcome, ActionProposal, OwnItems, PreparedAction,
     SiteAction, UnavailableForm,

@@ -6,7 +6,7 @@ use crate::CourierContext;
 use crate::actions::{ActionRunner, has_released_address};
 use crate::event_pages::read_events_before;
 use crate::signed_requests::WebhookSender;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     AssistantReply, Command, ConversationSummary, Event, EventBody, ModelStepRecord,
 };
 use frontdesk_core::ids::Seq;

@@ -18,7 +18,7 @@ use crate::follow::{
     WorkPlace,
 };
 use crate::signed_requests::WebhookSender;
-use frontdesk_core::conversation::{AssistantReply, Command, CommandEnvelope, ConversationSummary};
+use frontdesk_conversation::{AssistantReply, Command, CommandEnvelope, ConversationSummary};
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;

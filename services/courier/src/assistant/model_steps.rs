@@ -2,7 +2,7 @@
 //! A write must never run here: it only becomes a proposal.
 
 use super::turn::AssistantTurn;
-use frontdesk_core::conversation::{ActionOutcome, AssistantReply, ModelStepRecord};
+use frontdesk_conversation::{ActionOutcome, AssistantReply, ModelStepRecord};
 use frontdesk_desk_core::actions::PreparedAction;
 use frontdesk_desk_core::assistant::{
     ActionLine, ModelAnswerPart, ModelDecision, ModelTurn, Transcript, choose_answer_language,

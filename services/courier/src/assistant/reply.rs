@@ -2,7 +2,7 @@
 //! and the articles.
 
 use super::turn::AssistantTurn;
-use frontdesk_core::conversation::{AssistantReply, CitedArticle, CitedArticles};
+use frontdesk_conversation::{AssistantReply, CitedArticle, CitedArticles};
 use frontdesk_desk_core::assistant::{
     ArticlePassage, DialoguePlan, DialogueQuestions, MessageClass, MessageReading, Transcript,
     join_reply_parts, split_wishes,

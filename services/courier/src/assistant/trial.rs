@@ -4,7 +4,7 @@ use super::matching::SharedMatching;
 use super::turn::{AssistantTurn, TurnEffects};
 use crate::CourierContext;
 use crate::actions::build_action_report;
-use frontdesk_core::conversation::{Command, ModelStepRecord};
+use frontdesk_conversation::{Command, ModelStepRecord};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_desk_core::actions::{ActionCall, ActionCustomer, ActionOutcome};
 use frontdesk_desk_core::assistant_trial::{TrialChat, TrialReply, TrialScript};

@@ -4,7 +4,7 @@
 use super::matching::SharedMatching;
 use crate::CourierContext;
 use async_trait::async_trait;
-use frontdesk_core::conversation::{CitedArticle, ModelStepRecord};
+use frontdesk_conversation::{CitedArticle, ModelStepRecord};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_desk_core::actions::{ActionCall, ActionCustomer, ActionOutcome, SiteAction};
 use frontdesk_desk_core::articles::{Article, ArticleSection, ArticleText};

@@ -4,7 +4,7 @@
 use super::channel::Channel;
 use super::store::SenderThread;
 use crate::conversations::{hash_fields, hashed_message_id, submit_unless_erased};
-use frontdesk_core::conversation::{Command, ConversationSummary};
+use frontdesk_conversation::{Command, ConversationSummary};
 use frontdesk_desk_core::channels::CHANNEL_PATIENCE;
 use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_rpc::ApiError;

@@ -4,7 +4,7 @@
 use super::ChannelItem;
 use super::channel::{Channel, ChannelEntry};
 use super::incoming::{PLATFORM_TIME, check_id, count_item};
-use frontdesk_core::conversation::MAX_EMAIL_BYTES;
+use frontdesk_conversation::MAX_EMAIL_BYTES;
 use frontdesk_core::limits::Resource;
 use frontdesk_rpc::ApiError;
 use tokio::time::{Instant, timeout_at};

@@ -8,10 +8,10 @@ use super::{
 };
 use crate::conversations::{hashed_message_id, visitor_origin};
 use crate::files::{FileIntake, FileNeed, NewFile, StoredFiles, max_files_of_message};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::content::files::file_name::clean_file_name;
+use frontdesk_conversation::{
     Command, LateFile, MAX_TEXT_BYTES, MessageOmission, MessageOrigin, ReceivedMessage,
 };
-use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::ids::{ClientMsgId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::shortened::Shortened;

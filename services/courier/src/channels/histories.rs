@@ -8,11 +8,11 @@
 
 use super::channel::Channel;
 use crate::event_pages::read_events;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation_rpc::api::sessions::EventPageQuery;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_desk_core::channels::ChannelHistory;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::EventPageQuery;
 
 const EVENTS_PER_PAGE: u32 = 200;
 

@@ -6,15 +6,15 @@ use super::channel::Channel;
 use super::store::SenderThread;
 use crate::conversations::{Arrival, hash_fields, hashed_message_id, visitor_origin};
 use crate::files::max_files_of_message;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::content::files::file_name::changes_text_direction;
+use frontdesk_conversation::content::messages::escape_markdown;
+use frontdesk_conversation::{
     Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_ATTACHMENTS,
     MAX_EMAIL_BYTES, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, MessageReferral,
     MessageSource, PressedButton, ReceivedMessage, StaffOpening, StartRequest,
 };
-use frontdesk_core::files::file_name::changes_text_direction;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::limits::{Requester, Resource};
-use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::principal::{Origin, Principal, ReadableQueues, UserRole};
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::time::Millis;

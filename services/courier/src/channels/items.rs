@@ -1,7 +1,7 @@
 //! The things that come from a platform and go to it, in the same form for every messenger.
 
 use bytes::Bytes;
-use frontdesk_core::conversation::MessageReferral;
+use frontdesk_conversation::MessageReferral;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::channels::OptChoice;
 use serde::{Deserialize, Serialize};

@@ -5,10 +5,10 @@ use super::is_same_secret;
 use crate::CourierContext;
 use crate::conversations::{hashed_message_id, record_activity};
 use crate::follow::EventBatch;
-use frontdesk_core::addresses::{ClaimedAddress, EMAIL_CHANNEL};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     Activity, Command, CommandOutcome, ConversationSummary, Disclosure, EventBody, SenderCheck,
 };
+use frontdesk_core::addresses::{ClaimedAddress, EMAIL_CHANNEL};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_store::desk::{ChangeAttempts, empty_customer_record};

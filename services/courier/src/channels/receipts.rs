@@ -5,7 +5,7 @@ use super::account_health::FailedStep;
 use super::channel::Channel;
 use super::outgoing::{part_id, problem_of_error};
 use super::{IncomingMessage, ReceiptState, ReceiptTarget};
-use frontdesk_core::conversation::DeliveryState;
+use frontdesk_conversation::DeliveryState;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_desk_core::channels::{
     ChannelHistory, DeliveryRecord, DeliveryStep, PlannedPart, PlannedPartContent,

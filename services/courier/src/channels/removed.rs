@@ -6,13 +6,13 @@ use crate::CourierContext;
 use crate::conversations::report_delivery;
 use crate::event_pages::read_events;
 use crate::follow::EventBatch;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{EventBody, is_messenger};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{EventBody, is_messenger};
+use frontdesk_conversation_rpc::api::sessions::EventPageQuery;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_desk_core::channels::{CHANNEL_PATIENCE, ChannelHistory};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::EventPageQuery;
 
 pub(super) async fn fail_waiting_answers(
     context: &CourierContext,

@@ -2,8 +2,8 @@
 
 use super::channel::Channel;
 use super::store::SenderThread;
+use frontdesk_conversation::SenderCheck;
 use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::conversation::SenderCheck;
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::limits::Requester;
 use frontdesk_rpc::ApiError;

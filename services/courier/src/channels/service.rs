@@ -6,7 +6,7 @@ use crate::follow::{
     BatchOutcome, CourierJob, EventBatch, FailureStreak, NextCall, Pace, Subscriber,
     SubscriberProfile, SubscriberStart, WorkPlace,
 };
-use frontdesk_core::conversation::{Event, EventBody, StaffOpening};
+use frontdesk_conversation::{Event, EventBody, StaffOpening};
 use frontdesk_core::problem;
 use frontdesk_core::rejection;
 

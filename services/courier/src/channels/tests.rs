@@ -3,7 +3,7 @@
 use super::{ChannelEngine, ChannelItem, IncomingMessage, links};
 use crate::conversations::visitor_origin;
 use crate::email::incoming::link_tests::{build_context, start_chat_that_claims_ada};
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
 use frontdesk_core::ids::AttachmentId;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::visitor_ids::email_visitor_id;

@@ -6,7 +6,7 @@ use super::channel::Channel;
 use super::outgoing::choose_template;
 use super::store::SenderThread;
 use crate::conversations::visitor_origin;
-use frontdesk_core::conversation::{Command, ConversationPhase, MessageSource, StaffOpening};
+use frontdesk_conversation::{Command, ConversationPhase, MessageSource, StaffOpening};
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::problem;

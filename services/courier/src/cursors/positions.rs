@@ -20,8 +20,8 @@
 use super::records::{CursorKey, SubscriberCursor};
 use super::store::build_cursor_changes;
 use crate::store::CourierStore;
+use frontdesk_conversation::commit_log::LogPosition;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::LogPosition;
 use frontdesk_core::ids::Epoch;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::desk::{DeskStoreError, Row, StoreResult, as_json, as_list};

@@ -4,15 +4,15 @@ use crate::CourierContext;
 use crate::channels::links::use_received_codes;
 use crate::conversations::submit_unless_erased;
 use crate::follow::EventBatch;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{AddressCorrection, Command, ConversationSummary, EventBody};
+use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
-use frontdesk_core::conversation::{AddressCorrection, Command, ConversationSummary, EventBody};
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::ConversationFilter;
 
 /// A verification is searched in this many of the latest conversations of a visitor.
 const MAX_EARLIER_CONVERSATIONS: u32 = 20;

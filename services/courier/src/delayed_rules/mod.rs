@@ -11,17 +11,15 @@ use crate::follow::{
     BatchOutcome, CourierJob, EventBatch, NextCall, Pace, SUBSCRIBER_BACKOFF, Subscriber,
     SubscriberProfile, SubscriberStart, WorkPlace,
 };
-use frontdesk_core::conversation::{
-    Command, CommandEnvelope, ConversationPhase, ConversationSummary,
-};
+use frontdesk_conversation::automation::rules::{DelayState, Rule, RuleTrigger, SiteRules};
+use frontdesk_conversation::{Command, CommandEnvelope, ConversationPhase, ConversationSummary};
+use frontdesk_conversation_rpc::api::sessions::{Sessions, count_visitor_chats};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::problem::Problem;
-use frontdesk_core::rules::{DelayState, Rule, RuleTrigger, SiteRules};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{Sessions, count_visitor_chats};
 use std::sync::Arc;
 
 /// Follow-ups are not urgent, and each one loads a conversation.

@@ -1,9 +1,9 @@
 //! Tests when the courier proposes delayed rules, against a conversation in memory.
 
 use super::*;
-use frontdesk_core::conversation::EventBody;
+use frontdesk_conversation::EventBody;
+use frontdesk_conversation::automation::rules::{NumberRange, RuleAction, RuleEngine, RuleTrigger};
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::rules::{NumberRange, RuleAction, RuleEngine, RuleTrigger};
 use frontdesk_core::time::Millis;
 use frontdesk_desk_fakes::FakeRoles;
 use frontdesk_fakes::*;

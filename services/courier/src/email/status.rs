@@ -2,14 +2,14 @@
 
 use super::EMAIL_CHANNEL;
 use crate::conversations::hash_fields;
-use frontdesk_core::conversation::{DeliveryAttempt, DeliveryReport, Event};
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::{DeliveryAttempt, DeliveryReport, Event};
 use frontdesk_core::ids::{ClientMsgId, Seq};
 use frontdesk_desk_core::channels::clean_reason;
 use strum::IntoStaticStr;
 
-pub(crate) use frontdesk_core::conversation::DeliveryContent as EmailKind;
-pub(super) use frontdesk_core::conversation::DeliveryState as EmailState;
+pub(crate) use frontdesk_conversation::DeliveryContent as EmailKind;
+pub(super) use frontdesk_conversation::DeliveryState as EmailState;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]

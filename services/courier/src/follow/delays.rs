@@ -18,7 +18,7 @@
 //! of the journal and one write.
 
 use super::subscriber::Pace;
-use frontdesk_core::commit_log::{CommitKind, LogEntry};
+use frontdesk_conversation::commit_log::{CommitKind, LogEntry};
 use frontdesk_core::time::{Millis, Timestamp};
 
 const SHORT_DELAY: Millis = Millis::from_secs(8);

@@ -15,12 +15,12 @@ use super::pushed_events::PushedEvents;
 use super::subscriber::Pace;
 use super::subscription::{Subscription, SubscriptionId};
 use crate::cursors::records::{CursorKey, NOTHING_OWED, SubscriberCursor};
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::commit_log::{CommitKind, LogEntry};
+use frontdesk_conversation_rpc::api::courier::PushedCommit;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{CommitKind, LogEntry};
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::api::courier::PushedCommit;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

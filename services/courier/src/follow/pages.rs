@@ -2,12 +2,12 @@
 
 use super::pushed_events::ConversationTail;
 use super::subscription::Subscription;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{ConversationSummary, Event};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{ConversationSummary, Event};
+use frontdesk_conversation_proto::decode_event;
+use frontdesk_conversation_rpc::api::sessions::{FollowedEvent, FollowedEventPage, Sessions};
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{FollowedEvent, FollowedEventPage, Sessions};
 use frontdesk_runtime::CallGatherer;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

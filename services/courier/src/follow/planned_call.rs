@@ -3,7 +3,7 @@
 use super::pushed_events::ConversationTail;
 use super::subscription::Subscription;
 use crate::cursors::records::SubscriberCursor;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::ids::Seq;
 use std::sync::Arc;
 

@@ -1,10 +1,10 @@
 //! The latest summary and events of one conversation, so that a call need not read the journal.
 //! It must only answer when it has everything up to the head.
 
-use frontdesk_core::commit_log::{CommitKind, LogEntry};
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::commit_log::{CommitKind, LogEntry};
+use frontdesk_conversation_rpc::api::courier::{PushedCommit, PushedEvent};
 use frontdesk_core::ids::Seq;
-use frontdesk_rpc::api::courier::{PushedCommit, PushedEvent};
 use std::sync::Arc;
 use std::time::Duration;
 

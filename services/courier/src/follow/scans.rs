@@ -6,13 +6,13 @@ use super::site_catalog::SiteCatalog;
 use super::subscriber::SubscriberStart;
 use crate::CourierContext;
 use crate::cursors::records::{ScanProgress, ScanStage};
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation_rpc::api::sessions::ConversationPageStart;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::ConversationPageStart;
 use std::collections::BTreeSet;
 use tokio::time::sleep;
 

@@ -2,8 +2,8 @@
 
 use super::pauses::SUBSCRIBER_BACKOFF;
 use async_trait::async_trait;
-use frontdesk_core::commit_log::LogEntry;
-use frontdesk_core::conversation::{ConversationSummary, Event};
+use frontdesk_conversation::commit_log::LogEntry;
+use frontdesk_conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::{Millis, Timestamp};

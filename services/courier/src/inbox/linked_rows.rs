@@ -4,7 +4,7 @@
 use super::publishing::commit_and_publish_rows;
 use crate::CourierContext;
 use crate::follow::EventBatch;
-use frontdesk_core::conversation::{ConversationSummary, LinkedSummaries};
+use frontdesk_conversation::{ConversationSummary, LinkedSummaries};
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_core::inbox::InboxRow;
 use frontdesk_rpc::ApiError;

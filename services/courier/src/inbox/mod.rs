@@ -12,9 +12,10 @@ use crate::follow::{
     BatchOutcome, CallGroup, CourierJob, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
     SubscriberStart, WorkPlace,
 };
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::commit_log::LogEntry;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::commit_log::LogEntry;
+use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::inbox::InboxRow;
@@ -22,7 +23,6 @@ use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_core::work_alerts::next_alert_at;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::ConversationFilter;
 use linked_rows::{bring_linked_in_step, share_labels_of_rules, write_linked_rows};
 use publishing::{commit_and_publish_rows, publish_chat_heads};
 use split_addresses::correct_split_addresses;

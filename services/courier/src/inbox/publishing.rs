@@ -5,8 +5,8 @@
 //! one publish for each commit and gateway, but no courier needs to know who watches.
 
 use crate::CourierContext;
-use frontdesk_core::commit_log::LogEntry;
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_conversation::commit_log::LogEntry;
+use frontdesk_conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::inbox::{InboxRow, ListChanges, ListedPhase};
 use frontdesk_desk_rpc::desk_api::ListEntry;

@@ -6,11 +6,11 @@
 
 use crate::CourierContext;
 use crate::follow::EventBatch;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::{
     AddressCorrection, Command, ConversationSummary, EventBody, LinkKind, LinkedSummaries,
 };
-use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;

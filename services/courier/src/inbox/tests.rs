@@ -5,7 +5,7 @@ use super::split_addresses::correct_split_addresses;
 use crate::email::incoming::link_tests::build_context;
 use crate::follow::EventBatch;
 use bytes::Bytes;
-use frontdesk_core::conversation::{Command, ContactDetails, LinkKind};
+use frontdesk_conversation::{Command, ContactDetails, LinkKind};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_desk_core::inbox::InboxRow;

@@ -23,15 +23,15 @@ use crate::follow::{
     BatchOutcome, CourierJob, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
     SubscriberStart, WorkPlace,
 };
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::access::SystemRight;
 use frontdesk_core::ids::{QueueId, Seq, SiteId};
-use frontdesk_core::presence::AgentView;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_desk_core::push::{PushKey, PushRecipients};
 use frontdesk_desk_core::push_plan::{PlannedPush, PushOccasion, PushPlanner, SentPush};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;
+use frontdesk_presence_core::AgentView;
 use frontdesk_rpc::ApiError;
 use parking_lot::Mutex;
 use sender::OutgoingPush;

@@ -10,7 +10,7 @@ use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::visitor_ids::derive_visitor_id;
 use std::sync::Arc;
 
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::Timestamp;

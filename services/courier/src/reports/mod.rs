@@ -5,8 +5,8 @@ use crate::follow::{
     BatchOutcome, CallGroup, CourierJob, EventBatch, Pace, Subscriber, SubscriberProfile,
     SubscriberStart, WorkPlace,
 };
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{Event, EventBody};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{Event, EventBody};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::SiteConfig;

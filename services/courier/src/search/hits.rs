@@ -1,20 +1,20 @@
 //! Runs a query on the index, and reads the conversations that it finds.
 
 use crate::CourierContext;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::content::messages::markdown_to_text;
+use frontdesk_conversation_proto::{
+    customer_address_to_proto, event_from_proto, participant_to_proto,
+    summary_to_conversation_state,
+};
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::principal::{Audience, ParticipantKind, Principal};
 use frontdesk_desk_core::search::{
     ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, SearchFilter, name_matches_query,
     searchable_text,
 };
 use frontdesk_desk_rpc::search::SearchPageRequest;
-use frontdesk_proto::convert::{
-    customer_address_to_proto, event_from_proto, participant_to_proto,
-    summary_to_conversation_state,
-};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use futures::future::try_join_all;

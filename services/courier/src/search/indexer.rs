@@ -5,15 +5,15 @@ use crate::follow::{
     BatchOutcome, CallGroup, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
     WorkPlace,
 };
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::EventBody;
+use frontdesk_conversation::EventBody;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation_proto::event_from_proto;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::search::{EntryTerms, IndexEntry, MAX_WORD_TERMS, Term};
 use frontdesk_macros::async_impl;
-use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::{ApiError, is_format_active};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;

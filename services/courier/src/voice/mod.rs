@@ -8,7 +8,7 @@ use crate::follow::{
     BatchOutcome, CourierJob, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
     WorkPlace,
 };
-use frontdesk_core::conversation::{Attachment, Command, Event, EventBody};
+use frontdesk_conversation::{Attachment, Command, Event, EventBody};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::principal::ParticipantKind;

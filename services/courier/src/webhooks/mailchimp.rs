@@ -5,7 +5,7 @@ use crate::CourierContext;
 use crate::conversations::{hashed_message_id, record_activity};
 use crate::event_pages::read_events_before;
 use crate::signed_requests::{DeliveryError, WebhookSender, send_for_status, with_json_body};
-use frontdesk_core::conversation::{Activity, ConversationSummary, Event, EventBody};
+use frontdesk_conversation::{Activity, ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_desk_core::webhooks::mailing_list::is_agreement_verified;
 use frontdesk_desk_core::webhooks::{WebhookConfig, parse_webhook_url};

@@ -9,10 +9,11 @@ use crate::follow::{
     SubscriberStart, WorkPlace,
 };
 use crate::signed_requests::{DeliveryError, WebhookRequest, WebhookSender};
-use frontdesk_core::conversation::{Event, EventBody};
+use frontdesk_conversation::automation::rules::QuestionKind;
+use frontdesk_conversation::{Event, EventBody};
+use frontdesk_conversation_proto::{event_to_proto, summary_to_conversation_state};
 use frontdesk_core::ids::{ConversationId, Seq, WebhookId};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::rules::QuestionKind;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_desk_core::webhooks::{
@@ -20,7 +21,6 @@ use frontdesk_desk_core::webhooks::{
 };
 use frontdesk_desk_rpc::convert::customer::customer_record_to_proto;
 use frontdesk_macros::async_impl;
-use frontdesk_proto::convert::{event_to_proto, summary_to_conversation_state};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -4,8 +4,8 @@
 use crate::CourierContext;
 use crate::event_pages::read_events_before;
 use crate::follow::EventBatch;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;

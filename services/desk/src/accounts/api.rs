@@ -7,8 +7,8 @@ use crate::error::DeskError;
 use crate::expected_version::check_expected_version;
 use crate::images::store_agent_picture;
 use crate::validate;
-use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::principal::{Participant, UserRole};
+use frontdesk_conversation_proto::participant_to_proto;
+use frontdesk_core::principal::UserRole;
 use frontdesk_core::problem;
 use frontdesk_desk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_desk_core::identity::password_link::LinkPurpose;
@@ -18,7 +18,7 @@ use frontdesk_desk_rpc::api_keys::hash_secret;
 use frontdesk_desk_rpc::convert::password_link_to_proto;
 use frontdesk_desk_rpc::link_secret::build_password_token;
 use frontdesk_desk_rpc::people::PasswordLinkWithAccount;
-use frontdesk_proto::convert::participant_to_proto;
+use frontdesk_presence_core::AgentProfile;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use serde_json::json;
@@ -42,7 +42,7 @@ async fn create_agent(
     request: v1::CreateAgentRequest,
 ) -> Result<v1::CreateAgentResponse, DeskError> {
     let describe = |account: &AgentAccount| {
-        let agent = Participant::from_agent_profile(account.id, &account.profile);
+        let agent = account.profile.to_participant(account.id);
         v1::CreateAgentResponse {
             agent: Some(participant_to_proto(&agent)),
             disabled: account.disabled,
@@ -152,7 +152,7 @@ async fn change_own_profile(
         let picture = Some(picture).filter(|content| !content.is_empty());
         store_agent_picture(&call.desk, call.site(), account.id, picture).await?;
     }
-    Ok(participant_to_proto(&Participant::from_agent_profile(account.id, &account.profile)))
+    Ok(participant_to_proto(&account.profile.to_participant(account.id)))
 }
 
 async fn create_password_link(

@@ -3,15 +3,15 @@
 use crate::store::{DeskStore, TestDeskStore};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::language::Language;
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::skills::SkillLevel;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::password_link::{LinkPurpose, PasswordLinkRecord};
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_store::conformance::desk::{HARD_TO_ENCODE_TEXTS, add_sites};
 use frontdesk_desk_store::desk::DeskStoreError::Missing;
 use frontdesk_desk_store::desk::{DeskStoreError, StoreResult};
+use frontdesk_presence_core::AgentProfile;
+use frontdesk_presence_core::skills::SkillLevel;
 use frontdesk_store::conformance::sample_data::site_id;
 use futures::future::join_all;
 use std::collections::BTreeMap;

@@ -5,10 +5,9 @@ use crate::accounts::NewAgent;
 use crate::api::{ApiCall, CallTo, FeatureHandlers};
 use crate::error::DeskError;
 use crate::validate;
+use frontdesk_conversation_proto::participant_to_proto;
 use frontdesk_core::ids::AgentId;
-use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::presence::limits::MAX_CAPACITY;
-use frontdesk_core::principal::{Participant, UserRole};
+use frontdesk_core::principal::UserRole;
 use frontdesk_core::problem;
 use frontdesk_desk_core::audit::{AuditAction, AuditEntry};
 use frontdesk_desk_core::identity::sign_in_settings::{
@@ -17,7 +16,9 @@ use frontdesk_desk_core::identity::sign_in_settings::{
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_rpc::api_keys::{API_KEY_PREFIX, encode_hex, hash_secret};
 use frontdesk_desk_rpc::convert::{enums::scope_from_proto, enums::scope_to_proto};
-use frontdesk_proto::convert::{participant_to_proto, timestamp_from_proto, timestamp_to_proto};
+use frontdesk_presence_core::AgentProfile;
+use frontdesk_presence_core::limits::MAX_CAPACITY;
+use frontdesk_proto::convert::{timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use serde_json::json;
@@ -184,7 +185,7 @@ fn add_key(
 fn api_key_to_proto(key: &ApiKeyRecord, bot: &AgentAccount) -> v1::ApiKey {
     v1::ApiKey {
         id: key.id.to_string(),
-        bot: Some(participant_to_proto(&Participant::from_agent_profile(bot.id, &bot.profile))),
+        bot: Some(participant_to_proto(&bot.profile.to_participant(bot.id))),
         email: bot.email.clone(),
         scopes: key.scopes.iter().map(|scope| scope_to_proto(*scope).into()).collect(),
         created_at: Some(timestamp_to_proto(key.created_at)),

@@ -4,12 +4,13 @@ use super::names::load_names;
 use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::error::DeskError;
 use crate::validate::normalize_email;
+use frontdesk_conversation_proto::participant_to_proto;
 use frontdesk_core::principal::{Principal, ReadableQueues};
 use frontdesk_desk_core::audit::{
     AuditActorFilter, AuditAuthor, AuditEntry, AuditQuery, MAX_PAGE_ENTRIES,
 };
 use frontdesk_desk_rpc::desk_api::resolve_page_limit;
-use frontdesk_proto::convert::{participant_to_proto, timestamp_from_proto, timestamp_to_proto};
+use frontdesk_proto::convert::{timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::api::list_size::truncate_list_by_bytes;
 

@@ -2,14 +2,14 @@
 //! stores the name of a customer, and a reader gets only the names that exist today.
 
 use crate::api::ApiCall;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_desk_core::audit::{AuditEntry, MAX_PAGE_ENTRIES};
 use frontdesk_desk_core::customers::CustomerRecord;
 use frontdesk_desk_store::desk::{Row, StoreResult, as_list};
 use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
-use frontdesk_rpc::api::sessions::ConversationFilter;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 use std::time::Duration;

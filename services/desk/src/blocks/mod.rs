@@ -11,11 +11,13 @@ use crate::blocks::store::VisitorBlockRemoval;
 use crate::customers::reject_hidden_customer;
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{
     Command, CommandEnvelope, ConversationPhase, ConversationSummary, EventBody,
 };
+use frontdesk_conversation_proto::decode_event;
+use frontdesk_conversation_rpc::api::sessions::{ConversationFilter, EventPageQuery, Sessions};
+use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::ids::{Seq, VisitorId};
 use frontdesk_core::limits::visitor_block::{
     BLOCK_DURATIONS, BlockReach, VisitorBlockDetails, VisitorBlockRecord,
@@ -26,10 +28,9 @@ use frontdesk_core::size_limits;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::customers::find_doubtful_sender;
 use frontdesk_desk_store::desk::{CustomerExport, FeatureTables, PersonalData};
-use frontdesk_proto::convert::{decode_event, timestamp_to_proto};
+use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{ConversationFilter, EventPageQuery, Sessions};
 use frontdesk_store::schema;
 use serde_json::json;
 use store::erase_blocks;
@@ -209,7 +210,8 @@ async fn reject_block_beyond_own_queues(
             cause.is_readable_in_widget() || cause.last_customer_message.is_some()
         }
     };
-    if rests_on_customer && affected.iter().all(|summary| call.caller.is_within_limits(summary)) {
+    if rests_on_customer && affected.iter().all(|summary| summary.is_within_limits_of(&call.caller))
+    {
         return Ok(());
     }
 

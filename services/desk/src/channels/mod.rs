@@ -6,7 +6,7 @@ use crate::customers::require_right_to_vouch;
 use crate::error::DeskError;
 use crate::expected_version::check_expected_version;
 use crate::feature::Feature;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     ConversationSummary, Disclosure, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, is_messenger,
     is_valid_channel_name,
 };

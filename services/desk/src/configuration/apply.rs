@@ -23,7 +23,7 @@ use crate::error::DeskError;
 use crate::images::sweep_unused_images;
 use crate::passwords::Password;
 use crate::site_records::site_change_audit_entry;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_desk_core::audit::{AuditAuthor, AuditEntry};
 use frontdesk_desk_core::site::{AgentAccount, SiteConfig};

@@ -3,7 +3,7 @@
 use super::outcome::Consequence;
 use crate::api::ApiCall;
 use crate::error::DeskError;
-use frontdesk_core::conversation::TimerFilter;
+use frontdesk_conversation::TimerFilter;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::site::privacy::RetentionPeriods;
 use frontdesk_desk_store::desk::Row;

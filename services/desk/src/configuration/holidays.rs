@@ -12,7 +12,7 @@ use calcard::{Entry, Parser};
 use chrono::{
     DateTime, Datelike as _, NaiveDate, NaiveDateTime, NaiveTime, TimeDelta, Timelike as _,
 };
-use frontdesk_core::opening_hours::MAX_HOLIDAYS;
+use frontdesk_conversation::opening_hours::MAX_HOLIDAYS;
 use frontdesk_core::problem;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;

@@ -3,7 +3,7 @@
 use super::site_documents::SiteDocuments;
 use super::taken_addresses::MailboxServers;
 use crate::error::DeskError;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::audit::AuditAuthor;
 use frontdesk_rpc::ApiError;

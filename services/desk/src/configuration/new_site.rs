@@ -8,10 +8,10 @@ use super::read_document::{accounts_of_document, read_document};
 use super::taken_addresses::TakenEmailAddresses;
 use crate::error::DeskError;
 use crate::passwords::random_characters;
+use frontdesk_conversation::queue_config::QueueConfig;
+use frontdesk_conversation::tickets::TicketSettings;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::queue_config::QueueConfig;
-use frontdesk_core::tickets::TicketSettings;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
 

@@ -2,8 +2,8 @@
 //! `renamed_choices`, so a comparison of two versions cannot show them.
 
 use super::problems::Problems;
+use frontdesk_conversation::tickets::TicketSettings;
 use frontdesk_core::problem;
-use frontdesk_core::tickets::TicketSettings;
 
 /// Call it before the site inherits its hidden fields, which uses the entries up.
 pub(super) fn check_renamed_choices(problems: &mut Problems, tickets: &TicketSettings) {

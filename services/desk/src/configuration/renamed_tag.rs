@@ -2,8 +2,8 @@
 
 use super::site_documents::SiteDocuments;
 use crate::error::DeskError;
+use frontdesk_conversation::content::text::normalize_tag;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::text::normalize_tag;
 use frontdesk_desk_core::audit::AuditAuthor;
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! Keeps a site away from the addresses of other sites, and from domains that the operator has not
 //! granted to it. This tells an administrator early. The courier checks the grants for each email.
 
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_core::site::domain_grants::{DomainGrant, DomainRight};

@@ -3,8 +3,8 @@
 
 use crate::api::ApiCall;
 use crate::error::DeskError;
-use frontdesk_core::conversation::Attachment;
-use frontdesk_core::files::draft_conversation_id;
+use frontdesk_conversation::Attachment;
+use frontdesk_conversation::content::files::draft_conversation_id;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::size_limits;
 use frontdesk_desk_store::sql;

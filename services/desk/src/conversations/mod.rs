@@ -12,14 +12,15 @@ use crate::customers::{
 use crate::error::DeskError;
 use crate::feature::Feature;
 use first_files::{return_draft_files, take_draft_files};
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::addresses::ClaimedAddress;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::{
     Command, CommandEnvelope, ContactDetails, EMAIL_ATTRIBUTE, MessageOrigin, ReceivedMessage,
     SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening, StartRequest, check_subject,
     is_valid_channel_name,
 };
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation_proto::summary_to_conversation_state;
+use frontdesk_core::addresses::ClaimedAddress;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, VisitorId};
 use frontdesk_core::principal::{Audience, Origin, Principal, ReadableQueues, UserRole};
@@ -28,7 +29,6 @@ use frontdesk_core::size_limits;
 use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_store::desk::FeatureTables;
-use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1::{self, CreateConversationRequest, FirstMessageKind};
 use frontdesk_rpc::ApiError;
 use serde_json::json;
@@ -69,7 +69,7 @@ async fn create_conversation(
         repeated => {
             // A repetition must not show what has happened since in a queue of others.
             let summary = repeated?;
-            if !call.caller.is_within_limits(&summary) {
+            if !summary.is_within_limits_of(&call.caller) {
                 let conversation_id = id.to_string();
                 return Ok(v1::ConversationState { conversation_id, ..Default::default() });
             }

@@ -5,11 +5,12 @@ use crate::api::ApiCall;
 use crate::conversations::derive_id;
 use crate::error::DeskError;
 use bytes::Bytes;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{
     Attachment, Command, CommandEnvelope, ConversationSummary, CopiedMessage, Event, LinkKind,
     LinkedOpening,
 };
+use frontdesk_conversation_proto::event_from_proto;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq};
 use frontdesk_core::principal::{
     Audience, Origin, Participant, Principal, ReadableQueues, UserRole,
@@ -18,7 +19,6 @@ use frontdesk_core::size_limits;
 use frontdesk_desk_core::site::AttachmentState::{Pending, Sending, Sent, Uploaded};
 use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
 use frontdesk_desk_store::attachments::{IncomingFile, measure_file_operation};
-use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::ApiError;
 use futures::TryStreamExt as _;
 use std::collections::BTreeSet;

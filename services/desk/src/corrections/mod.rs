@@ -19,19 +19,19 @@ use crate::conversations::{
 use crate::error::DeskError;
 use crate::feature::Feature;
 use copies::{read_originals, start_linked_conversation};
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::{
     Command, CommandEnvelope, ConversationSummary, LinkKind, LinkedOpening, plan_merged_labels,
 };
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation_proto::summary_to_conversation_state;
+use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::{Audience, Origin, Participant};
 use frontdesk_core::rejection;
 use frontdesk_desk_core::audit::recipient_domains;
 use frontdesk_desk_rpc::merged_groups::MergedGroup;
 use frontdesk_desk_store::desk::FeatureTables;
-use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use serde_json::json;

@@ -3,8 +3,8 @@
 use super::*;
 use crate::conversations::tests::limit_agent_to_sales;
 use crate::test_api::TestApi;
-use frontdesk_core::conversation::{DeliveryAttempt, DeliveryContent, DeliveryState};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{DeliveryAttempt, DeliveryContent, DeliveryState};
+use frontdesk_conversation::{
     DeliveryOutcome, DeliveryReport, DeliveryResult, EventBody, LinkedSummaries,
     OPENING_MESSAGE_SEQ, SenderCheck, SnoozeRequest, WakesOn,
 };

@@ -4,7 +4,7 @@ use crate::api::{ApiCall, FeatureHandlers};
 use crate::customers::{CustomerView, load_customer_view};
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::conversation::MAX_LANGUAGE_BYTES;
+use frontdesk_conversation::MAX_LANGUAGE_BYTES;
 use frontdesk_desk_core::customer_cards::CustomerCardIdentity;
 use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::v1;

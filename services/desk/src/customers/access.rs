@@ -9,7 +9,7 @@ use super::lookup::{
 use crate::api::ApiCall;
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::ids::{CustomerId, QueueId, SiteId, VisitorId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::rejection;
@@ -38,7 +38,9 @@ pub(super) async fn may_see_customer(
         return Ok(true);
     }
     let summaries = list_conversations_of_record(call, record).await?;
-    Ok(summaries.iter().any(|one| call.caller.is_within_limits(one) && record.is_opened_by(one)))
+    Ok(summaries
+        .iter()
+        .any(|one| one.is_within_limits_of(&call.caller) && record.is_opened_by(one)))
 }
 
 pub(crate) async fn load_customer_view(
@@ -91,7 +93,7 @@ async fn load_excerpt(call: &ApiCall, visitor: VisitorId) -> Result<CustomerReco
     let mut served =
         list_latest_conversations(&*call.sessions, site, visitor, MAX_CHECKED_CONVERSATIONS)
             .await?;
-    served.retain(|one| !one.erased && call.caller.is_within_limits(one));
+    served.retain(|one| !one.erased && one.is_within_limits_of(&call.caller));
 
     let since = served.iter().map(|one| one.started_at).min().ok_or(NO_CUSTOMER)?;
     let mut excerpt = CustomerRecord::new(CustomerId::from_uuid(visitor.as_uuid()), since);
@@ -184,7 +186,7 @@ pub(super) async fn reject_partly_hidden_customer(
     }
     let summaries = list_conversations_of_record(call, record).await?;
     if !may_omit_conversations(&summaries)
-        && summaries.iter().all(|summary| call.caller.is_within_limits(summary))
+        && summaries.iter().all(|summary| summary.is_within_limits_of(&call.caller))
     {
         return Ok(());
     }

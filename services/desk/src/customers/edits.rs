@@ -1,8 +1,8 @@
 //! Checks the changes that a request asks for, and applies them to a record.
 
+use frontdesk_conversation::MAX_CHANNEL_BYTES;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, EMAIL_CHANNEL};
-use frontdesk_core::conversation::MAX_CHANNEL_BYTES;
-use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::customers::{
     AddressReleases, CustomerAttribute, CustomerEdit, CustomerRecord,

@@ -1,11 +1,11 @@
 //! Puts the values of an imported customer into a record. One odd value never costs the others.
 
 use super::edits::{address_from_proto, attribute_from_proto, check_address};
+use frontdesk_conversation::content::text::fold_words;
+use frontdesk_conversation::{MAX_NAME_CHARS, MAX_PHONE_BYTES};
 use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::conversation::{MAX_NAME_CHARS, MAX_PHONE_BYTES};
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::shortened::Shortened;
-use frontdesk_core::text::fold_words;
 use frontdesk_core::visitor_ids::{customer_visitor_id, derive_visitor_id};
 use frontdesk_desk_core::customers::{AddressReleases, CustomerEdit, CustomerRecord};
 use frontdesk_desk_rpc::desk_api::parse_optional;

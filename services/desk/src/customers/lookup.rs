@@ -2,16 +2,18 @@
 
 use crate::api::ApiCall;
 use crate::error::DeskError;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation_rpc::api::sessions::{
+    ConversationFilter, ConversationPageStart, Sessions,
+};
 use frontdesk_core::addresses::{CustomerAddress, EMAIL_CHANNEL};
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::{customer_visitor_id, email_visitor_id};
 use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_desk_store::desk::{DeskDatabase, empty_customer_record};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{ConversationFilter, ConversationPageStart, Sessions};
 use std::collections::HashSet;
 
 pub(crate) const EMAIL_PREFIX: &str = "email=";

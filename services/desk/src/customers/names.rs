@@ -4,7 +4,7 @@
 use super::lookup::{MAX_CHECKED_CONVERSATIONS, list_latest_conversations};
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
-use frontdesk_core::conversation::CommandEnvelope;
+use frontdesk_conversation::CommandEnvelope;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Origin;

@@ -8,12 +8,12 @@ use super::lookup::{
 };
 use crate::api::ApiCall;
 use crate::error::DeskError;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::{
     AddressCorrection, Command, CommandEnvelope, ConversationSummary, Disclosure, ReplyRoute,
 };
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::rejection;
 use frontdesk_desk_core::audit::{AuditAction, AuditEntry};
@@ -37,7 +37,7 @@ pub(super) async fn correct_reply_addresses(
     let vouched_for = find_vouched_visitor(call, request, &summaries);
 
     for summary in &summaries {
-        if !call.caller.is_within_limits(summary)
+        if !summary.is_within_limits_of(&call.caller)
             || call.caller.is_restricted_adviser(summary.assignee.as_ref())
         {
             continue;

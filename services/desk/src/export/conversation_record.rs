@@ -1,15 +1,15 @@
 //! Turns a conversation's events into its record. A note must stay a note, and a claim a claim.
 
 use crate::import::{EXPORTED_ID_PREFIX, exported_message_id};
-use frontdesk_core::addresses::EMAIL_CHANNEL;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::automation::rules::QuestionKind;
+use frontdesk_conversation::tickets::Target;
+use frontdesk_conversation::{
     Attachment, ConversationPhase, ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody,
     ImportRun, MAX_SNOOZE_TIME, Outcome, QuestionPart, SUBJECT_ATTRIBUTE, is_reserved_attribute,
 };
+use frontdesk_core::addresses::EMAIL_CHANNEL;
 use frontdesk_core::ids::AttachmentId;
 use frontdesk_core::principal::{Audience, Participant, ParticipantKind};
-use frontdesk_core::rules::QuestionKind;
-use frontdesk_core::tickets::Target;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::derive_visitor_id;
 use frontdesk_desk_core::customers::CustomerRecord;
@@ -113,8 +113,7 @@ impl ConversationExport<'_> {
 
     fn describe_agent(&self, agent: &Participant) -> v1::ImportedAgent {
         let account = self.accounts.iter().find(|account| Some(account.id) == agent.agent_id());
-        let current =
-            account.map(|account| Participant::from_agent_profile(account.id, &account.profile));
+        let current = account.map(|account| account.profile.to_participant(account.id));
         let Participant { kind, name, .. } = current.as_ref().unwrap_or(agent);
 
         v1::ImportedAgent {

@@ -3,8 +3,8 @@
 use super::page::ExportPage;
 use crate::api::ApiCall;
 use crate::error::DeskError;
+use frontdesk_conversation::automation::rules::RuleAction;
 use frontdesk_core::language::Language;
-use frontdesk_core::rules::RuleAction;
 use frontdesk_desk_core::articles::{Article, PICTURE_PATH, replace_address};
 use frontdesk_desk_rpc::convert::articles::article_to_proto;
 use frontdesk_proto::v1::import_record::Record;

@@ -2,11 +2,11 @@
 
 use super::derived_ids::hash_to_uuid;
 use super::importer::{Importer, import_result};
-use frontdesk_core::problem;
-use frontdesk_core::rules::{
+use frontdesk_conversation::automation::rules::{
     MAX_ACTIONS, MAX_CANNED_REPLIES, MAX_CANNED_REPLIES_BYTES, MAX_RULE_NAME_BYTES, Rule,
     RuleTrigger,
 };
+use frontdesk_core::problem;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_proto::v1::{self, ImportOutcome};
 use frontdesk_rpc::ApiError;

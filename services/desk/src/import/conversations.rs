@@ -9,12 +9,12 @@ use super::store::ImportedIds;
 use crate::customers::{read_customer_reference, store_referenced_customer};
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::addresses::EMAIL_CHANNEL;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{
     Command, CommandEnvelope, ConversationHistory, ConversationSummary, EMAIL_ATTRIBUTE,
     HistoricMessage, MAX_IMPORTED_MESSAGES, MAX_NAME_CHARS,
 };
+use frontdesk_core::addresses::EMAIL_CHANNEL;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Origin, Principal, ReadableQueues, UserRole};
 use frontdesk_core::shortened::Shortened;

@@ -4,7 +4,7 @@ use super::derived_ids::{derive_uuid, imported_message_id};
 use super::importer::Importer;
 use crate::api::parse_optional;
 use crate::validate::normalize_name;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     AssistantOutcome, ConversationHistory, HistoricMessage, Outcome, SUBJECT_ATTRIBUTE,
     StartRequest,
 };
@@ -105,7 +105,7 @@ impl Importer<'_> {
     /// A former agent has the same id in all conversations, and so one row in a report.
     fn read_agent(&self, agent: &v1::ImportedAgent) -> Result<Participant, ApiError> {
         if let Some(account) = self.find_account(agent) {
-            return Ok(Participant::from_agent_profile(account.id, &account.profile));
+            return Ok(account.profile.to_participant(account.id));
         }
         let problem = "an agent without an account needs a name of 1 to 80 characters";
         let name =

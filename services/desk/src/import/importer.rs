@@ -7,7 +7,7 @@ use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
 use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::visitor_ids::customer_visitor_id;
 use frontdesk_desk_core::audit::AuditAuthor;

@@ -4,7 +4,7 @@
 //! the next run still finds the public message, and only removes it.
 
 use super::importer::Importer;
-use frontdesk_core::conversation::{Attachment, Command, CommandEnvelope, HistoricMessage};
+use frontdesk_conversation::{Attachment, Command, CommandEnvelope, HistoricMessage};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_proto::v1;

@@ -3,17 +3,17 @@
 
 use super::derived_ids::hash_to_uuid;
 use super::history::{read_assistant_outcome, read_outcome};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::content::payment_cards::has_card_number;
+use frontdesk_conversation::content::text::fold_words;
+use frontdesk_conversation::tickets::{FieldDefinition, MAX_FIELD_TEXT_BYTES, MAX_FIELDS};
+use frontdesk_conversation::{
     MAX_ALL_ATTRIBUTES_BYTES, MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES,
     MAX_EXTRA_PRIORITY_MINUTES, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MAX_RATING_COMMENT_BYTES,
     MAX_TAG_BYTES, MAX_TAGS, is_valid_channel_name,
 };
-use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::FieldId;
-use frontdesk_core::payment_cards::has_card_number;
 use frontdesk_core::shortened::Shortened;
-use frontdesk_core::text::fold_words;
-use frontdesk_core::tickets::{FieldDefinition, MAX_FIELD_TEXT_BYTES, MAX_FIELDS};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_proto::convert::{timestamp_from_proto, timestamp_to_proto};

@@ -3,8 +3,8 @@
 use super::api::API_SOURCE;
 use super::take_back_page;
 use crate::test_api::TestApi;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{Command, CommandEnvelope, ConversationSummary};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_proto::v1::{self, ImportOutcome};

@@ -1,7 +1,7 @@
 //! Decides whether a download is the file that the old desk has announced. A server may answer with
 //! status 200 and something else, such as its sign-in page, an error in JSON, or half of the file.
 
-use frontdesk_core::files::file_type::FileTypeDetector;
+use frontdesk_conversation::content::files::file_type::FileTypeDetector;
 use frontdesk_proto::v1;
 
 /// Enough to tell a text from other content.

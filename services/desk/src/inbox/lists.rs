@@ -6,8 +6,9 @@ use crate::api::{ApiCall, CallTo};
 use crate::customers::{apply_visible_names, visitors_of_customer};
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
 use frontdesk_desk_core::inbox::{DEFAULT_LIST_SIZE, ListAudience};
 use frontdesk_desk_rpc::desk_api::{ListEntry, resolve_page_limit, summary_to_list_entry};
@@ -18,7 +19,6 @@ use frontdesk_desk_rpc::list_requests::{
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::ConversationFilter;
 use serde_json::json;
 
 pub(super) const MAX_PAGE_SIZE: u32 = 100;

@@ -2,7 +2,7 @@
 //! It reads only the resolved ones with the list's rarest term.
 
 use crate::store::DeskStore;
-use frontdesk_core::conversation::NO_TIMER;
+use frontdesk_conversation::NO_TIMER;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::inbox::{

@@ -4,7 +4,7 @@ use super::store::InboxList;
 use crate::store::TestDeskStore;
 use crate::test_api::TestApi;
 use crate::test_chats::TestChats;
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::{Principal, ReadableQueues, UserRole};
 use frontdesk_core::stable_hash::hash_bytes;

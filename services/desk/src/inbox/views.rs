@@ -10,7 +10,7 @@ use crate::feature_revisions::raise_views_revision;
 use crate::site_records::SiteRecords;
 use crate::store::DeskStore;
 use crate::validate::normalize_name;
-use frontdesk_core::conversation::COLLABORATOR_REJECTION;
+use frontdesk_conversation::COLLABORATOR_REJECTION;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::rejection;

@@ -7,7 +7,7 @@ use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::error::DeskError;
 use crate::expected_version::check_expected_version;
 use crate::feature::Feature;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::problem;
 use frontdesk_core::size_limits;
 use frontdesk_desk_core::content_version::content_version;

@@ -5,7 +5,7 @@ use crate::api::{ApiCall, CallTo, FeatureHandlers};
 use crate::configuration::{MailboxServers, SiteDocuments};
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::email::mailbox::{MailEndpoint, MailboxConnection};
 use frontdesk_desk_core::health::{HealthEntry, HealthSubject};

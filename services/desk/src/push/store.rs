@@ -3,13 +3,13 @@
 use crate::feature_revisions::raise_feature_revision;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::ReadableQueues;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::open_sign_ins::SignInId;
 use frontdesk_desk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_desk_store::desk::{Row, StoreResult};
 use frontdesk_desk_store::sql;
+use frontdesk_presence_core::AgentProfile;
 
 const MAX_DEVICES_OF_ACCOUNT: u32 = 10;
 /// Keeps a list below 1 MB.

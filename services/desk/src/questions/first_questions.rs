@@ -6,15 +6,16 @@ use super::{passages, store, trial};
 use crate::api::{ApiCall, CallTo, parse_optional};
 use crate::articles::ArticleCache;
 use crate::error::DeskError;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::EventBody;
+use frontdesk_conversation::EventBody;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation_proto::event_from_proto;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::article_matcher::{
     MAX_MATCHED_QUESTIONS, PROBABLE_CONFIDENCE, cut_matched_text,
 };
 use frontdesk_desk_core::sorted_questions::{PassageId, has_three_words};
-use frontdesk_proto::convert::{event_from_proto, timestamp_to_proto};
+use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks::spawn_blocking;

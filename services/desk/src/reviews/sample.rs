@@ -3,14 +3,14 @@
 use crate::api::ApiCall;
 use crate::error::DeskError;
 use crate::inbox::load_summaries;
+use frontdesk_conversation_proto::participant_to_proto;
 use frontdesk_core::ids::{AgentId, ConversationId};
-use frontdesk_core::principal::Participant;
 use frontdesk_core::time::TimeRange;
 use frontdesk_desk_core::reviews::{SampleDraw, WEEK, week_containing};
 use frontdesk_desk_core::statistics::list_replying_agents;
 use frontdesk_desk_store::desk::{as_list, damaged_report_error};
 use frontdesk_desk_store::sql;
-use frontdesk_proto::convert::{participant_to_proto, timestamp_from_proto};
+use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;
 use std::collections::HashMap;
 use uuid::Uuid;
@@ -44,7 +44,7 @@ pub(super) async fn get_review_sample(
     let colleagues: HashMap<_, _> = accounts
         .iter()
         .filter(|account| !account.disabled && account.id.as_uuid() != call.caller.id)
-        .map(|account| (account.id, Participant::from_agent_profile(account.id, &account.profile)))
+        .map(|account| (account.id, account.profile.to_participant(account.id)))
         .collect();
     drawn.retain(|(_, agent)| colleagues.contains_key(agent));
 

@@ -23,11 +23,11 @@ use crate::expected_version::check_expected_version;
 use crate::feature::Feature;
 use crate::validate::normalize_name;
 use access::{find_team_room, find_visible_room};
+use frontdesk_conversation::tickets::ConversationReference;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::rejection;
 use frontdesk_core::size_limits;
-use frontdesk_core::tickets::ConversationReference;
 use frontdesk_desk_rpc::staff_pushes::StaffAlert;
 use frontdesk_desk_store::desk::{
     CustomerExport, DeskStoreError, FeatureTables, PersonalData, Row, StoreResult, as_json,

@@ -6,7 +6,7 @@ use crate::customers::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, load_customer_view};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::validate::check_filter_text;
-use frontdesk_core::tickets::ConversationReference;
+use frontdesk_conversation::tickets::ConversationReference;
 use frontdesk_desk_core::search::{IndexPosition, SearchFilter, SearchedState};
 use frontdesk_desk_rpc::desk_api::resolve_page_limit;
 use frontdesk_desk_rpc::search::SearchPageRequest;

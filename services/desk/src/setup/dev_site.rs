@@ -7,15 +7,15 @@ use crate::accounts::NewAgent;
 use crate::configuration::new_site::new_site_config;
 use crate::error::DeskError;
 use crate::passwords::Password;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::queue_config::QueueConfig;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::email::{EmailSettings, IncomingAddress};
 use frontdesk_desk_core::identity::page_origins::OriginRule;
 use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_presence_core::AgentProfile;
 use std::sync::Arc;
 
 const DEV_SITE_ID: &str = "demo";

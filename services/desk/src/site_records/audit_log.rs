@@ -2,8 +2,8 @@
 
 use super::SiteRecords;
 use crate::error::DeskError;
+use frontdesk_conversation::content::payment_cards::{has_card_number, mask_card_numbers_in_json};
 use frontdesk_core::ids::{AuditId, SiteId};
-use frontdesk_core::payment_cards::{has_card_number, mask_card_numbers_in_json};
 use frontdesk_desk_core::audit::{
     AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES, MAX_NETWORK_ADDRESS_BYTES,
     MAX_SUBJECT_BYTES,

@@ -5,10 +5,11 @@ use super::service::StatisticsService;
 use crate::api::{ApiCall, CallTo};
 use crate::error::DeskError;
 use crate::inbox::load_summaries;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::automation::rules::QuestionKind;
+use frontdesk_conversation_proto::event_from_proto;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::rules::QuestionKind;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::statistics::{
     CountStatistic, DurationStatistic, SHARE_SPAN, StatisticsRow, StatisticsTable, SumPeriod,
@@ -16,7 +17,7 @@ use frontdesk_desk_core::statistics::{
 };
 use frontdesk_desk_rpc::desk_api::{resolve_page_limit, summary_to_list_entry};
 use frontdesk_desk_store::desk::damaged_report_error;
-use frontdesk_proto::convert::{event_from_proto, millis_to_proto, timestamp_to_proto};
+use frontdesk_proto::convert::{millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use serde_json::json;

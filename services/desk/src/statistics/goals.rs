@@ -6,9 +6,11 @@ use super::rule_counts::{follow_renamed_rules, variant_result_to_proto};
 use super::service::StatisticsService;
 use crate::api::{ApiCall, CallTo};
 use crate::error::DeskError;
-use frontdesk_core::rules::counts::CountedStep::{Joined, Reached, Value};
-use frontdesk_core::rules::counts::goals::{HUNDREDTHS, SITE_GROUPS};
-use frontdesk_core::rules::counts::{RuleCountKey, UtcDay, VariantCounts, compare_variants};
+use frontdesk_conversation::automation::rules::counts::CountedStep::{Joined, Reached, Value};
+use frontdesk_conversation::automation::rules::counts::goals::{HUNDREDTHS, SITE_GROUPS};
+use frontdesk_conversation::automation::rules::counts::{
+    RuleCountKey, UtcDay, VariantCounts, compare_variants,
+};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::inbox::ListTerm;
 use frontdesk_desk_core::statistics::CountStatistic::{Rated, Satisfied};

@@ -4,14 +4,14 @@
 
 use crate::api::ApiCall;
 use crate::error::DeskError;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_desk_core::inbox::{ListFact, ListTerm};
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_store::desk::{Row, as_list};
 use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
-use frontdesk_rpc::api::sessions::ConversationFilter;
 use std::collections::{BTreeSet, HashMap};
 
 const NAMES_PER_READ: u32 = 50;

@@ -21,8 +21,8 @@ pub use service::StatisticsService;
 
 use crate::api::FeatureHandlers;
 use crate::feature::Feature;
+use frontdesk_conversation::automation::rules::counts::{RuleCount, UtcDay};
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::rules::counts::{RuleCount, UtcDay};
 use frontdesk_core::time::Millis;
 use frontdesk_desk_rpc::statistics::{QueueDayCounts, Statistics};
 use frontdesk_desk_store::desk::FeatureTables;

@@ -6,15 +6,15 @@ use crate::api::CallTo;
 use crate::configuration::api::invalid_document_error;
 use crate::error::DeskError;
 use crate::{ConfigPreview, preview_config};
+use frontdesk_conversation_rpc::api::sessions::ConversationPageStart;
 use frontdesk_core::ids::{AgentId, QueueId};
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::time::{Millis, TimeRange};
 use frontdesk_desk_core::planning::scenario::{ReplayScenario, RoutedEpisodes, TeamResult};
 use frontdesk_desk_core::planning::simulator::QueueResult;
 use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_presence_core::AgentProfile;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::ConversationPageStart;
 use frontdesk_runtime::tasks::spawn_blocking;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,8 +4,8 @@ use super::group_names::name_and_sort_groups;
 use super::service::StatisticsService;
 use crate::api::CallTo;
 use crate::error::DeskError;
+use frontdesk_conversation::opening_hours::day_bounds;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId};
-use frontdesk_core::opening_hours::day_bounds;
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_core::statistics::{
     AgentConcurrency, CountStatistic, Dimension, DurationDistribution, DurationStatistic,

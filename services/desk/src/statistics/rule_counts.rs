@@ -2,12 +2,12 @@
 
 use super::report::saturate_to_u32;
 use super::service::StatisticsService;
-use frontdesk_core::ids::SiteId;
-use frontdesk_core::rules::SiteRules;
-use frontdesk_core::rules::counts::{
+use frontdesk_conversation::automation::rules::SiteRules;
+use frontdesk_conversation::automation::rules::counts::{
     COUNT_RETENTION_DAYS, CountedStep, RateInterval, RuleCount, RuleCountKey, UtcDay,
     VariantCounts, VariantResult, compare_variants,
 };
+use frontdesk_core::ids::SiteId;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use std::collections::BTreeMap;

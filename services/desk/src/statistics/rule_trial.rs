@@ -6,20 +6,21 @@ use super::service::StatisticsService;
 use crate::configuration::api::invalid_document_error;
 use crate::configuration::outcome::ApplyOptions;
 use crate::error::DeskError;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::automation::rules::{Rule, RuleTrigger};
+use frontdesk_conversation_proto::event_from_proto;
+use frontdesk_conversation_rpc::api::sessions::{
+    ConversationFilter, ConversationPageStart, count_visitor_chats,
+};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::rules::{Rule, RuleTrigger};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::rule_replay::{RuleFiring, RuleReplay};
 use frontdesk_desk_core::site::SiteConfig;
-use frontdesk_proto::convert::{event_from_proto, timestamp_to_proto};
+use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{
-    ConversationFilter, ConversationPageStart, count_visitor_chats,
-};
 use std::cmp::Reverse;
 use std::time::Duration;
 use tokio::time::Instant;

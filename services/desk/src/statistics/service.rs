@@ -2,11 +2,11 @@
 
 use crate::configuration::SiteDocuments;
 use crate::site_records::SiteRecords;
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::protobuf_time;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 

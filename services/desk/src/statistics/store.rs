@@ -1,8 +1,10 @@
 //! The table of the daily counts of goals, invitations and canned replies.
 
 use crate::store::DeskStore;
+use frontdesk_conversation::automation::rules::counts::{
+    COUNT_RETENTION_DAYS, RuleCount, RuleCountKey, UtcDay,
+};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::rules::counts::{COUNT_RETENTION_DAYS, RuleCount, RuleCountKey, UtcDay};
 use frontdesk_desk_store::desk::{Row, StoreResult, as_list, as_name};
 use frontdesk_desk_store::sql;
 use std::collections::BTreeMap;

@@ -1,8 +1,10 @@
 //! Tests the daily counts of invitations and canned replies on both databases.
 
 use crate::store::{DeskStore, TestDeskStore};
-use frontdesk_core::rules::counts::CountedStep::{Clicked, Shown, Started, Used};
-use frontdesk_core::rules::counts::{
+use frontdesk_conversation::automation::rules::counts::CountedStep::{
+    Clicked, Shown, Started, Used,
+};
+use frontdesk_conversation::automation::rules::counts::{
     COUNT_RETENTION_DAYS, CountedStep, RuleCount, RuleCountKey, UtcDay,
 };
 use frontdesk_desk_store::conformance::desk::add_sites;

@@ -9,7 +9,7 @@ use super::logged_erasures::{ErasedIds, LoggedErasure};
 use super::service::VisitorDataService;
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
-use frontdesk_core::commit_log::LogPosition;
+use frontdesk_conversation::commit_log::LogPosition;
 use frontdesk_core::ids::AuditId;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_store::desk::Row;

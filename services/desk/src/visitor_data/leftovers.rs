@@ -4,7 +4,7 @@
 use super::selection::CustomerSelection;
 use super::service::VisitorDataService;
 use crate::error::DeskError;
-use frontdesk_core::conversation::LinkKind;
+use frontdesk_conversation::LinkKind;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::shortened::Shortened;
 use frontdesk_desk_core::search::{IndexQuery, SearchFilter};

@@ -3,11 +3,11 @@
 
 use super::service::VisitorDataService;
 use crate::error::DeskError;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{ConversationSummary, Event, EventBody, LinkKind};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{ConversationSummary, Event, EventBody, LinkKind};
+use frontdesk_conversation_proto::event_from_proto;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::ApiError;
 
 impl VisitorDataService {

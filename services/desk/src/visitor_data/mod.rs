@@ -37,7 +37,7 @@ pub use service::VisitorDataService;
 
 use crate::customers::customer_with_company_name;
 use crate::feature::Feature;
-use frontdesk_core::conversation::CompanyFacts;
+use frontdesk_conversation::CompanyFacts;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_desk_rpc::visitor_data::VisitorData;

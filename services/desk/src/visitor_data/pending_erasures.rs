@@ -8,8 +8,8 @@
 
 use super::service::VisitorDataService;
 use crate::metrics;
-use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary, ErasedReason};
-use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
+use frontdesk_conversation::erasure::{ErasedDataRemnants, PendingErasure};
+use frontdesk_conversation::{Command, CommandEnvelope, ConversationSummary, ErasedReason};
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_core::health::HealthSubject;

@@ -5,7 +5,7 @@
 //! words, so no comparison of texts is safe, and all later events of these kinds count. They keep what
 //! has happened, such as the action's name and its end.
 
-use frontdesk_core::conversation::{DeliveryState, Event, EventBody};
+use frontdesk_conversation::{DeliveryState, Event, EventBody};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::{Audience, ParticipantKind};
 

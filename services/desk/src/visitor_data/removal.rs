@@ -4,14 +4,14 @@
 use super::quotations::QuotationFinder;
 use super::service::VisitorDataService;
 use crate::error::DeskError;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{Command, CommandEnvelope, EventBody};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{Command, CommandEnvelope, EventBody};
+use frontdesk_conversation_proto::event_from_proto;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId};
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::desk::{ErasureTarget, Row, as_json};
 use frontdesk_desk_store::sql;
-use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_rpc::ApiError;
@@ -285,7 +285,7 @@ frontdesk_fakes::test_stored_samples!(pending_removal: PendingRemoval);
 mod tests {
     use super::*;
     use crate::test_api::TestApi;
-    use frontdesk_core::conversation::{OPENING_MESSAGE_SEQ, SenderCheck};
+    use frontdesk_conversation::{OPENING_MESSAGE_SEQ, SenderCheck};
 
     #[tokio::test]
     async fn removing_the_first_email_erases_an_edited_subject() {

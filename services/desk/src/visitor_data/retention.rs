@@ -4,8 +4,8 @@
 use super::service::VisitorDataService;
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
-use frontdesk_core::conversation::{ErasedReason, TimerFilter, TimerPosition};
-use frontdesk_core::erasure::PendingErasure;
+use frontdesk_conversation::erasure::PendingErasure;
+use frontdesk_conversation::{ErasedReason, TimerFilter, TimerPosition};
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};

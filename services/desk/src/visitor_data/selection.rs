@@ -4,9 +4,11 @@
 use super::service::VisitorDataService;
 use crate::customers::{EMAIL_PREFIX, load_customer, resolve_customer_id};
 use crate::error::DeskError;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{ConversationSummary, EventBody, LinkKind};
+use frontdesk_conversation_proto::event_from_proto;
+use frontdesk_conversation_rpc::api::sessions::ConversationPageStart;
 use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::conversation::{ConversationSummary, EventBody, LinkKind};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::rejection;
@@ -14,10 +16,8 @@ use frontdesk_core::size_limits;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::customers::{CustomerRecord, may_belong_to_address_owner};
 use frontdesk_desk_store::desk::empty_customer_record;
-use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::ConversationPageStart;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Maximum number of conversations of one customer: 20 MiB at about 1 KiB each.

@@ -4,6 +4,7 @@ use crate::error::DeskError;
 use crate::feature_revisions::raise_feature_revision;
 use crate::removals::RemovalLog;
 use crate::site_records::SiteRecords;
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_store::attachments::AttachmentStore;
 use frontdesk_desk_store::desk::{
@@ -12,7 +13,6 @@ use frontdesk_desk_store::desk::{
 use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 use std::time::Duration;

@@ -4,13 +4,13 @@
 use super::deletion::DELETIONS_PER_STEP;
 use super::service::VisitorDataService;
 use crate::error::DeskError;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::ErasedReason;
-use frontdesk_core::erasure::PendingErasure;
+use frontdesk_conversation::ErasedReason;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::erasure::PendingErasure;
+use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_desk_store::desk::as_list;
 use frontdesk_desk_store::sql;
-use frontdesk_rpc::api::sessions::ConversationFilter;
 use futures::future::join_all;
 
 const CONVERSATIONS_PER_PAGE: u32 = 100;

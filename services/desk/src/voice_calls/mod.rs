@@ -21,7 +21,8 @@ use crate::feature_deps::FeatureDeps;
 use crate::passwords::random_characters;
 use crate::settings::RelaySettings;
 use crate::site_records::SiteRecords;
-use frontdesk_core::conversation::CommandEnvelope;
+use frontdesk_conversation::CommandEnvelope;
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::silence::Reachability;
@@ -31,7 +32,6 @@ use frontdesk_desk_core::voice_calls::{VoiceCallEndReason, VoiceCallReport, Voic
 use frontdesk_desk_rpc::api_keys::hash_secret;
 use frontdesk_desk_store::desk::{CustomerExport, FeatureTables, PersonalData};
 use frontdesk_proto::v1;
-use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_runtime::Job;
 use frontdesk_store::schema;

@@ -3,7 +3,7 @@
 use super::tests::call;
 use crate::testing::{GatewayFixture, send_request, test_principal};
 use axum::http::Method;
-use frontdesk_core::conversation::MAX_TEXT_BYTES;
+use frontdesk_conversation::MAX_TEXT_BYTES;
 use frontdesk_core::principal::UserRole;
 use serde_json::json;
 

@@ -15,7 +15,7 @@ use crate::identity::tokens::{TokenUse, VerifiedToken};
 use crate::live::requests::conversation_editor::ConversationEditor;
 use axum::http::{HeaderMap, Method};
 use derive_more::Deref;
-use frontdesk_core::conversation::COLLABORATOR_REJECTION;
+use frontdesk_conversation::COLLABORATOR_REJECTION;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Principal, UserRole};

@@ -2,8 +2,8 @@
 //! Counts may be lost when `desk` is away, but they are never stored twice.
 
 use crate::admission::AdmissionState;
+use frontdesk_conversation::automation::rules::counts::{RuleCount, RuleCountKey};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::rules::counts::{RuleCount, RuleCountKey};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -64,7 +64,7 @@ impl RuleCounter {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::rules::counts::CountedStep;
+    use frontdesk_conversation::automation::rules::counts::CountedStep;
 
     fn shown_key(number: usize) -> RuleCountKey {
         RuleCountKey::new(&number.to_string(), "a", CountedStep::Shown, "")

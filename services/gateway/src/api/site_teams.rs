@@ -4,11 +4,11 @@
 use crate::deps::with_deadline;
 use crate::live::LiveState;
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::presence::AgentView;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::help::{HelpContent, HelpQuery};
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_core::site::widget_home::rank_team;
+use frontdesk_presence_core::AgentView;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::changes::{ChangeTopic, FeedRevision};

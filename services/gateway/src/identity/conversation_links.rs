@@ -2,8 +2,8 @@
 
 use super::session_basis::SessionBasis;
 use super::state::IdentityState;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::access::SystemRight;
 use frontdesk_rpc::ApiError;
 use ring::digest::{SHA256, digest};
 

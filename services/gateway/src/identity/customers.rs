@@ -9,8 +9,9 @@ use crate::identity::identity_secrets::derive_valid_secrets;
 use crate::identity::identity_token::{IdentityKeys, VerifiedIdentity, verify_identity_token};
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::tokens::TokenContent;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationPhase, CustomerSignIn};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{Command, CommandEnvelope, ConversationPhase, CustomerSignIn};
+use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Origin, Principal};
@@ -18,7 +19,6 @@ use frontdesk_core::visitor_ids::customer_visitor_id;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::ConversationFilter;
 use std::sync::Arc;
 
 /// The open conversations of an anonymous visitor are searched among this many newest ones.

@@ -6,12 +6,12 @@
 use crate::admission::call_rejection::CallRejection;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use frontdesk_core::addresses::Verification;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::{
     MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES, MAX_EMAIL_BYTES,
     MAX_NAME_CHARS, SignedCustomer, clean_visitor_name,
 };
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::addresses::Verification;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::time::{Millis, Timestamp};

@@ -2,7 +2,7 @@
 //! gateway does not apply them itself.
 
 use crate::deps::GatewayDeps;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Principal, ReadableQueues};
 use frontdesk_desk_core::site::AgentAccount;

@@ -1,7 +1,7 @@
 //! The credential on which a token rests, and the checks of an API key's scopes and a link's
 //! conversation. Both only take rights away: they never allow what the caller's role forbids.
 
-use frontdesk_core::conversation::SignedCustomer;
+use frontdesk_conversation::SignedCustomer;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::{Principal, ReadableQueues};
 use frontdesk_desk_core::identity::open_sign_ins::SignInId;

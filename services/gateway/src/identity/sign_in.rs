@@ -10,7 +10,7 @@ use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::{staff_session_end, token_lifetime};
 use crate::identity::tokens::TokenContent;
 use axum::http::{HeaderMap, header};
-use frontdesk_core::conversation::MAX_EMAIL_BYTES;
+use frontdesk_conversation::MAX_EMAIL_BYTES;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::LoadTestPass;
 use frontdesk_core::principal::UserRole;

@@ -16,11 +16,11 @@
 //! judges a sample. It keeps nothing across a restart, because visitors then connect again.
 
 use crate::deps::GatewayDeps;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::agent_matching::{AgentCandidate, MatchRequest, run_matching_round};
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::agent_matching::{AgentCandidate, MatchRequest, run_matching_round};
+use frontdesk_conversation::queue::{PriorityAndWeight, WaitingConversation};
+use frontdesk_conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId};
-use frontdesk_core::queue::{PriorityAndWeight, WaitingConversation};
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::WorkCause;
 use frontdesk_telemetry::operations::{Slo, SloOutcome, count_slo_event};
@@ -182,8 +182,8 @@ async fn find_free_agent(
 mod tests {
     use super::*;
     use crate::testing::{Fault, GatewayFixture, queue_id, test_agent_id, test_principal};
-    use frontdesk_core::presence::{AgentProfile, AgentStatus};
     use frontdesk_core::principal::UserRole;
+    use frontdesk_presence_core::{AgentProfile, AgentStatus};
     use uuid::Uuid;
 
     /// Nothing offers this chat of the queue `sales`, as if `routing` were dead.

@@ -10,7 +10,7 @@ use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
 use frontdesk_desk_rpc::outgoing_email::DevEmailDraft;
 use frontdesk_rpc::ApiError;

@@ -16,17 +16,20 @@ use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
+use frontdesk_conversation::content::messages::{
+    markdown_to_text, prefix_later_lines, to_one_line,
+};
+use frontdesk_conversation::opening_hours::NamedTimeZone;
+use frontdesk_conversation_proto::summary_to_conversation_state;
+use frontdesk_conversation_rpc::api::sessions::{EventPageEntry, EventPageQuery};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Requester;
-use frontdesk_core::messages::{markdown_to_text, prefix_later_lines, to_one_line};
-use frontdesk_core::opening_hours::NamedTimeZone;
 use frontdesk_core::principal::{Audience, Principal, UserRole};
 use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
-use frontdesk_proto::convert::{summary_to_conversation_state, timestamp_from_proto};
+use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1::{self, event::Body as EventBody};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{EventPageEntry, EventPageQuery};
 use futures::stream;
 use std::collections::VecDeque;
 use std::fmt::Write as _;

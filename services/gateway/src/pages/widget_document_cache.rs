@@ -1,8 +1,8 @@
 //! Keeps each site's encoded widget document, and the origins that the desk has heard of.
 
 use bytes::Bytes;
+use frontdesk_conversation::automation::rules::PublicInvitation;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::rules::PublicInvitation;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::page_origins::PageOrigin;
 use frontdesk_desk_core::site::SiteConfig;

@@ -9,7 +9,7 @@ use crate::live::connection::HttpMode;
 use crate::live::transports::{frames_route as frames, websocket_upgrade};
 use crate::pages::files::attachments::{content_disposition, parse_file_name as name_of};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Uri, header};
-use frontdesk_core::files::file_type;
+use frontdesk_conversation::content::files::file_type;
 use frontdesk_desk_rpc::api_methods::api_methods;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;

@@ -6,7 +6,7 @@ use heck::{ToSnakeCase as _, ToUpperCamelCase as _};
 use protox::prost_reflect::{EnumDescriptor, FieldDescriptor, Kind, MessageDescriptor};
 use std::collections::BTreeMap;
 
-/// These have another shape in Rust, so `frontdesk-proto` converts them in `wire/irregular.rs`.
+/// These have another shape in Rust, so `frontdesk-conversation-proto` converts them in `wire/irregular.rs`.
 const CONVERTED_BY_HAND: &[&str] = &[
     "ActionCustomer",
     "ActionField",
@@ -37,7 +37,7 @@ struct Conversions<'s> {
     code: BTreeMap<String, String>,
 }
 
-/// The code for the module `wire` of `frontdesk-proto`.
+/// The code for the module `wire` of `frontdesk-conversation-proto`.
 pub fn generate_conversions(schema: &ConversationSchema) -> String {
     let mut conversions = Conversions { schema, code: BTreeMap::new() };
     conversions.add_message(&schema.command);
@@ -123,7 +123,7 @@ impl Conversions<'_> {
         }
 
         format!(
-            "impl Wire<{cases}> for {rust_type} {{
+            "impl Wire<{cases}, crate::WireOwner> for {rust_type} {{
                 fn to_wire(&self) -> {cases} {{ match self {{ {to_arms} }} }}
                 fn from_wire(wire: {cases}) -> Result<Self, ConvertError> {{ Ok(match wire {{ {from_arms} }}) }}
             }}\n"

@@ -1,9 +1,9 @@
 //! Generates the Rust side of a conversation's events and commands from their schema.
 //!
-//! An event must exist on the wire, in the journal, in the clients' types, in the rules of `core`,
+//! An event must exist on the wire, in the journal, in the clients' types, in the rules,
 //! and in erasure, export and the masking of card numbers. When each of these was a list of its own,
 //! a new event took so many edits that people put strings into an `Activity` instead. So the schema is the only list, and the
-//! build scripts of `core` and `frontdesk-proto` call this crate for the rest.
+//! build scripts of `frontdesk-conversation` and its `-proto` crate call this crate for the rest.
 //!
 //! For example, this case of `Event.body`
 //!

@@ -184,7 +184,10 @@ impl ReachabilityTracker {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::test_support::at_secs;
+
+    fn at_secs(secs: u64) -> Timestamp {
+        Timestamp::from_millis(secs * 1_000)
+    }
 
     fn tracker_confirmed_at(seconds: impl IntoIterator<Item = u64>) -> ReachabilityTracker {
         let mut tracker = ReachabilityTracker::default();

@@ -12,13 +12,13 @@
 //! hour. If nobody is online, Day keeps it, because no colleague could answer sooner.
 
 use crate::work_alerts::waits_for_team_since;
-use frontdesk_core::conversation::{ConversationSummary, UnassignedReason};
+use frontdesk_conversation::queue_config::QueueConfig;
+use frontdesk_conversation::{ConversationSummary, UnassignedReason};
 use frontdesk_core::ids::{AgentId, QueueId};
-use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::silence::{Reachability, SilenceTimer};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::{AgentStatus, AgentView};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -5,8 +5,8 @@
 //! We offer no way to delete an entry, because somebody who wants to hide an action would use it.
 
 use derive_more::Display;
-use frontdesk_core::conversation::MAX_COPIES;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::MAX_COPIES;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::{AgentId, AuditId, SiteId};
 use frontdesk_core::principal::{Participant, ParticipantKind, Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};

@@ -3,8 +3,8 @@
 use crate::companies::CompanyRecord;
 use crate::customers::CustomerAttribute;
 use crate::site::SiteConfig;
-use frontdesk_core::conversation::CompanyFacts;
-use frontdesk_core::queue_routes::{COMPANY_ATTRIBUTE_PREFIX, RouteConditions};
+use frontdesk_conversation::CompanyFacts;
+use frontdesk_conversation::automation::queue_routes::{COMPANY_ATTRIBUTE_PREFIX, RouteConditions};
 use frontdesk_core::shortened::Shortened;
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -7,8 +7,8 @@
 
 use crate::customers::{CustomerEdit, CustomerRecord};
 use crate::site::SiteConfig;
-use frontdesk_core::conversation::{Command, ConversationSummary};
-use frontdesk_core::rules::ReplyLimit;
+use frontdesk_conversation::automation::rules::ReplyLimit;
+use frontdesk_conversation::{Command, ConversationSummary};
 
 impl CustomerRecord {
     /// Empty if the name was deleted.

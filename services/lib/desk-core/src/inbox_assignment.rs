@@ -13,20 +13,19 @@ use crate::attention::{
     AssigneeStanding, ConversationNeeds, PossibleAssignees, QueueCover, find_reason_to_unassign,
 };
 use crate::site::SiteConfig;
-use frontdesk_core::agent_matching::requirements::{
+use frontdesk_conversation::agent_matching::requirements::{
     ConversationRequirements, CurrentRequirements, current_requirements,
 };
-use frontdesk_core::conversation::{
+use frontdesk_conversation::queue::{PriorityAndWeight, WaitingConversation};
+use frontdesk_conversation::queue_config::QueueConfig;
+use frontdesk_conversation::{
     AlarmInputs, Command, ConversationPhase, ConversationSummary, DueTimeCheck,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
 use frontdesk_core::limits::{LimitSettings, Resource};
-use frontdesk_core::presence::{AgentStatus, AgentView};
-use frontdesk_core::principal::Participant;
-use frontdesk_core::queue::{PriorityAndWeight, WaitingConversation};
-use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::silence::Reachability;
 use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::{AgentStatus, AgentView};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -220,7 +219,7 @@ impl InboxAssigner {
             self.turn += 1;
             self.last_turns.insert(agent.id, self.turn);
             *loads.entry(agent.id).or_default() += 1;
-            let assignee = Participant::from_agent_profile(agent.id, &agent.profile);
+            let assignee = agent.profile.to_participant(agent.id);
             commands.push((wait.conversation, Command::AssignInTurn { assignee }));
         }
         commands

@@ -61,5 +61,5 @@ pub mod work_alerts;
 mod conversation_tests;
 #[cfg(test)]
 #[allow(dead_code, reason = "the tests of the engine use the rest")]
-#[path = "../../core/src/test_support.rs"]
+#[path = "../../conversation/src/test_support.rs"]
 mod test_support;

@@ -1,7 +1,7 @@
 //! The language models of a site, behind OpenAI-compatible endpoints. The site's document does not
 //! contain them, so an API key that applies a document cannot send conversations elsewhere.
 
-use frontdesk_core::model_usage::ModelUsage;
+use frontdesk_conversation::automation::model_usage::ModelUsage;
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,8 +2,8 @@
 //! must never hear of a conversation that they may not read.
 
 use crate::site::{AgentAccount, SiteConfig};
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Event, EventBody};
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::{ConversationPhase, ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::{AgentId, Seq};
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -128,7 +128,7 @@ fn may_notify_account(
 ) -> bool {
     let queues = account.readable_queues(site);
     let may_read = account.role.may_supervise()
-        || queues.count_as_own(account.id, summary)
+        || summary.counts_as_own(account.id, &queues)
         || !summary.phase.is_live() && queues.include(&summary.queue);
     may_read && !account.disabled && !account.profile.bot
 }

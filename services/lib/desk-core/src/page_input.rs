@@ -2,12 +2,12 @@
 //! never stop a visitor, and a secret in the page's address must never be stored.
 
 use crate::site::SiteConfig;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::opening_hours::NamedTimeZone;
+use frontdesk_conversation::{
     MAX_ALL_ATTRIBUTES_BYTES, MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES,
     MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MAX_PAGE_URL_BYTES, is_reserved_attribute,
 };
 use frontdesk_core::ids::QueueId;
-use frontdesk_core::opening_hours::NamedTimeZone;
 use frontdesk_core::shortened::Shortened;
 use std::collections::BTreeMap;
 use std::sync::Arc;

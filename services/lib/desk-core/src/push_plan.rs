@@ -4,15 +4,15 @@
 use crate::push::PushRecipients;
 use crate::site::SiteConfig;
 use crate::work_alerts::{AlertKind, current_alert, next_alert_at};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::content::messages::markdown_to_text;
+use frontdesk_conversation::opening_hours::OpeningState;
+use frontdesk_conversation::{
     ConversationPhase, ConversationSummary, DeliveryOutcome, Event, EventBody,
 };
 use frontdesk_core::ids::{AgentId, Seq};
-use frontdesk_core::messages::markdown_to_text;
-use frontdesk_core::opening_hours::OpeningState;
-use frontdesk_core::presence::AgentView;
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::AgentView;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -2,12 +2,12 @@
 //! out, so the conversation goes on as it really did.
 
 use crate::site::SiteConfig;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::automation::rules::conditions::RuleCause;
+use frontdesk_conversation::automation::rules::{Rule, RuleTrigger};
+use frontdesk_conversation::opening_hours::open_time_since;
+use frontdesk_conversation::{
     AlarmInputs, Conversation, Event, EventBody, QueuedReason, find_rule_cause,
 };
-use frontdesk_core::opening_hours::open_time_since;
-use frontdesk_core::rules::conditions::RuleCause;
-use frontdesk_core::rules::{Rule, RuleTrigger};
 use frontdesk_core::time::Timestamp;
 use std::sync::Arc;
 

@@ -13,9 +13,9 @@
 use crate::article_matcher::{ArticleMatch, SURE_CONFIDENCE};
 use crate::articles::{Article, ArticleSection, ArticleText, SectionKey};
 use crate::assistant::{AnswerPolicy, AssistantOutcome, close_matches};
+use frontdesk_conversation::content::text::is_unspaced;
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::stable_hash::hash_bytes;
-use frontdesk_core::text::is_unspaced;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::num::NonZeroU32;

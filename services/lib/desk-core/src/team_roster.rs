@@ -1,11 +1,11 @@
 //! A site's team at one moment, sorted once for all the workspaces that list or search it.
 
 use crate::site::AgentAccount;
+use frontdesk_conversation::content::text::fold_spellings;
 use frontdesk_core::ids::{AgentId, SkillId};
-use frontdesk_core::presence::{AgentStatus, AgentView};
-use frontdesk_core::skills::SkillLevel;
-use frontdesk_core::text::fold_spellings;
 use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::skills::SkillLevel;
+use frontdesk_presence_core::{AgentStatus, AgentView};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

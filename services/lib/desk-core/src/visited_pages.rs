@@ -4,7 +4,7 @@
 use crate::identity::page_origins::parse_page_url;
 use crate::page_input::PageInputCorrector;
 use crate::site::SiteConfig;
-use frontdesk_core::conversation::VisitedPages;
+use frontdesk_conversation::VisitedPages;
 use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::shortened::Shortened;
 use uuid::Uuid;

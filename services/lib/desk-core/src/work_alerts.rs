@@ -5,7 +5,7 @@
 //! same one after a crash. The subscriber `push` sends it to devices, and the subscriber `inbox`
 //! stores it in the conversation's row of the lists, where workspaces find it.
 
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     ConversationPhase, ConversationSummary, QueuedReason, Turn, WakeReason,
 };
 use frontdesk_core::time::{Millis, Timestamp};

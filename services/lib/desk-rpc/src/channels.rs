@@ -1,11 +1,11 @@
 //! The courier's calls for messengers. The caller has checked the permission.
 
 use crate::base64_bytes::{decode_base64, encode_base64};
-use frontdesk_rpc::api::courier::{any_courier_route, courier_owner_route};
+use frontdesk_conversation_rpc::api::courier::{any_courier_route, courier_owner_route};
 use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 
-use frontdesk_core::conversation::StaffOpening;
+use frontdesk_conversation::StaffOpening;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_desk_core::channels::ChannelConfig;
 use frontdesk_proto::v1;

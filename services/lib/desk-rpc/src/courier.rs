@@ -11,8 +11,8 @@ use crate::staff_pushes::StaffPushes;
 use crate::webhooks::Webhooks;
 use crate::websites::Websites;
 use crate::written_rows::InboxNotices;
+use frontdesk_conversation_rpc::api::courier::{Courier, PushedCommit};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::courier::{Courier, PushedCommit};
 use std::sync::Arc;
 
 /// All calls of the role, by subject.
@@ -33,11 +33,10 @@ pub struct CourierCalls {
 }
 
 impl CourierCalls {
-    /// Sends all calls to one object.
-    pub fn answered_by<T>(courier: Arc<T>) -> Self
+    /// Sends all calls but the pushes of commits to one object.
+    pub fn answered_by<T>(notices: Arc<dyn Courier>, courier: Arc<T>) -> Self
     where
-        T: Courier
-            + Channels
+        T: Channels
             + OptOuts
             + Webhooks
             + StaffPushes
@@ -50,7 +49,7 @@ impl CourierCalls {
             + AssistantTrials,
     {
         Self {
-            notices: courier.clone(),
+            notices,
             webhooks: courier.clone(),
             pushes: courier.clone(),
             trials: courier.clone(),
@@ -85,7 +84,7 @@ impl CourierCalls {
 
     /// For tests without a courier. Every call answers `Unimplemented`.
     pub fn absent() -> Self {
-        Self::answered_by(Arc::new(AbsentCourier))
+        Self::answered_by(Arc::new(AbsentCourier), Arc::new(AbsentCourier))
     }
 }
 

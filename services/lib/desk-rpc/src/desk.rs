@@ -9,13 +9,12 @@ use crate::people::{PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome};
 use crate::sign_in::{
     NewSignIn, PasswordSignIn, ProviderSignIn, SignInTimeAndAddress, TokenRevocations,
 };
+use frontdesk_conversation::automation::model_usage::ModelUsage;
 use frontdesk_core::ids::{
     AgentId, ArticleId, AttachmentId, ConversationId, Seq, SiteId, VisitorId,
 };
 use frontdesk_core::limits::LoadTestPass;
 use frontdesk_core::limits::visitor_block::WriteAttempt;
-use frontdesk_core::model_usage::ModelUsage;
-use frontdesk_core::presence::NodeRole;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::article_matcher::{SitePassages, StoredVector, VectorChange, VectorKey};
 use frontdesk_desk_core::articles::Article;
@@ -32,6 +31,7 @@ use frontdesk_desk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_desk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_desk_core::sorted_questions::AcceptedAnswer;
 use frontdesk_desk_core::virus_scans::FileVerdict;
+use frontdesk_presence_core::NodeRole;
 use frontdesk_proto::v1;
 use frontdesk_rpc::calls::{CallRoute, CallTarget};
 use frontdesk_runtime::changes::{

@@ -7,7 +7,8 @@ use crate::base64_bytes::{decode_base64, encode_base64};
 use crate::desk::ToDesk;
 use frontdesk_rpc::{ApiError, role_calls};
 
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation_proto::summary_to_conversation_state;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::time::Timestamp;
@@ -16,7 +17,6 @@ use frontdesk_desk_core::help::{HelpContent, HelpQuery};
 use frontdesk_desk_core::identity::open_sign_ins::{SignInId, TokenOrigin};
 use frontdesk_desk_core::inbox::{ListAudience, ListChanges, ListCursor};
 use frontdesk_desk_core::voice_calls::VoiceCallState;
-use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;
 use frontdesk_runtime::changes::Spread;

@@ -3,14 +3,14 @@
 
 use crate::desk::Desk;
 use crate::desk_api::ForwardedAnswer;
+use frontdesk_conversation_rpc::api::queueing::{QueuePosition, QueueView};
+use frontdesk_conversation_rpc::api::routing::RoutingExplanation;
+use frontdesk_conversation_rpc::api::sessions::{ConversationSummaryPage, StatisticsRecordPage};
 use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
 use frontdesk_proto::internal;
 use frontdesk_proto::wire::Wire;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::cluster_view::ClusterView;
-use frontdesk_rpc::api::queueing::{QueuePosition, QueueView};
-use frontdesk_rpc::api::routing::RoutingExplanation;
-use frontdesk_rpc::api::sessions::{ConversationSummaryPage, StatisticsRecordPage};
 use frontdesk_rpc::api::voter::ClusterUpdate;
 use frontdesk_rpc::calls::{decode_json, encode_json};
 use frontdesk_runtime::changes::{ChangeFeed, HasChangeFeed};

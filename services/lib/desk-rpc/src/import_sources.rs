@@ -1,10 +1,10 @@
 //! The courier reads another support desk for an import job. Any courier can answer each call.
 
 use crate::base64_bytes::{decode_base64, encode_base64};
+use frontdesk_conversation_rpc::api::courier::any_courier_route;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::import_jobs::{ImportKind, ImportSourceFailure};
 use frontdesk_proto::v1;
-use frontdesk_rpc::api::courier::any_courier_route;
 use frontdesk_rpc::calls::{CallRoute, ToCluster};
 use frontdesk_rpc::role_calls;
 use serde::{Deserialize, Serialize};

@@ -3,13 +3,13 @@
 use super::outgoing_email::MAILBOX_CALL_DEADLINE;
 use crate::base64_bytes::{decode_base64, encode_base64};
 use crate::channels::ChannelProblem;
-use frontdesk_rpc::api::courier::{
+use frontdesk_conversation_rpc::api::courier::{
     any_courier_route, courier_owner_route, courier_singleton_route,
 };
 use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_desk_core::email::incoming::{EMAIL_BEGINNING_BYTES, MAX_INCOMING_EMAIL_BYTES};
 use frontdesk_desk_core::email::mailbox::MailboxConnection;

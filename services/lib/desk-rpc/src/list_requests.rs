@@ -2,7 +2,7 @@
 //! The desk answers such requests, and gateways push the same lists.
 
 use super::desk_api::parse_optional;
-use frontdesk_core::conversation::Outcome;
+use frontdesk_conversation::Outcome;
 use frontdesk_core::ids::{AgentId, ConversationId, PriorityId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::stable_hash::hash_bytes;

@@ -2,18 +2,18 @@
 //! which it is taken back. `group_changes.rs` and `undo.rs` in `core` decide. It must never change a
 //! member that the caller may not read, and costs a conversation without links no further call.
 
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{
     Command, CommandEnvelope, ConversationSummary, Event, LinkedSummaries, MISSED_IN_GROUP,
     MergeUndo, PlacementHistory, SharedChange, find_start_of_unseen, has_unseen_question,
     must_be_seen_before_reply,
 };
+use frontdesk_conversation_proto::event_from_proto;
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Origin, Principal};
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::Sessions;
 use std::sync::Arc;
 
 /// For one member. A plan has at most six commands, and the courier may overtake one.

@@ -1,9 +1,9 @@
 //! The courier's calls that carry opt-outs from one site to another. The caller has checked the
 //! permission.
 
+use frontdesk_conversation_rpc::api::courier::any_courier_route;
 use frontdesk_core::ids::SiteId;
 use frontdesk_proto::v1;
-use frontdesk_rpc::api::courier::any_courier_route;
 use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 

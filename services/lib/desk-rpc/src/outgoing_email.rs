@@ -2,13 +2,13 @@
 //! no caller repeats it by itself.
 
 use crate::sign_in::SignInTimeAndAddress;
-use frontdesk_rpc::api::courier::{
+use frontdesk_conversation_rpc::api::courier::{
     any_courier_route, courier_owner_route, courier_singleton_route,
 };
 use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};

@@ -2,7 +2,7 @@
 //! this before any handler sees the request, so no feature can store or send a number by mistake.
 
 use crate::api_methods::api_methods;
-use frontdesk_core::payment_cards::{MaskCardNumbers as _, has_card_number};
+use frontdesk_conversation::content::payment_cards::{MaskCardNumbers as _, has_card_number};
 use frontdesk_rpc::ApiError;
 use prost::Message as _;
 use prost_reflect::{DynamicMessage, FieldDescriptor, MapKey, ReflectMessage as _, Value};

@@ -1,10 +1,10 @@
 //! Searches in the courier's index. An answer contains only what `reader` may read.
 
+use frontdesk_conversation_rpc::api::courier::courier_owner_route;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_desk_core::search::{IndexPosition, SearchFilter};
 use frontdesk_proto::v1;
-use frontdesk_rpc::api::courier::courier_owner_route;
 use frontdesk_rpc::calls::{CallRoute, ToCluster};
 use frontdesk_rpc::role_calls;
 use serde::{Deserialize, Serialize};

@@ -6,6 +6,7 @@ use crate::desk_api::DeskApi;
 use crate::remote_desk::answer_desk_call;
 use crate::statistics::Statistics;
 use crate::visitor_data::VisitorData;
+use frontdesk_conversation_rpc::local_roles::add_courier;
 use frontdesk_rpc::LocalRoles;
 use frontdesk_rpc::calls::RoleService;
 use std::sync::Arc;
@@ -26,8 +27,7 @@ pub fn serve_desk(
 }
 
 pub fn serve_courier(roles: LocalRoles, calls: CourierCalls) -> LocalRoles {
-    roles
-        .add_courier(calls.notices)
+    add_courier(roles, calls.notices)
         .add_service(calls.webhooks.into_service())
         .add_service(calls.pushes.into_service())
         .add_service(calls.websites.into_service())

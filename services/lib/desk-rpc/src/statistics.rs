@@ -4,8 +4,8 @@ use super::desk::any_desk_route;
 use crate::desk::ToDesk;
 use frontdesk_rpc::role_calls;
 
+use frontdesk_conversation::automation::rules::counts::RuleCount;
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::rules::counts::RuleCount;
 use frontdesk_core::time::Millis;
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;

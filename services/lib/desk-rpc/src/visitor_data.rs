@@ -4,7 +4,7 @@ use super::desk::any_desk_route;
 use crate::desk::ToDesk;
 use frontdesk_rpc::role_calls;
 
-use frontdesk_core::conversation::CompanyFacts;
+use frontdesk_conversation::CompanyFacts;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_proto::v1;

@@ -1,7 +1,7 @@
 //! The calls to the courier about webhooks. The caller has checked the permission and written the
 //! audit log.
 
-use frontdesk_rpc::api::courier::{any_courier_route, courier_owner_route};
+use frontdesk_conversation_rpc::api::courier::{any_courier_route, courier_owner_route};
 use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 

@@ -1,6 +1,6 @@
 //! The courier fetches and parses web pages for the desk, which never calls the outside.
 
-use frontdesk_rpc::api::courier::any_courier_route;
+use frontdesk_conversation_rpc::api::courier::any_courier_route;
 use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 

@@ -2,10 +2,10 @@
 //! courier that assigns the site's inbox. The gateway's `live/lists` explains the first.
 
 use crate::desk_api::ListEntry;
+use frontdesk_conversation_rpc::api::courier::courier_owner_route;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::inbox::ListChanges;
-use frontdesk_rpc::api::courier::courier_owner_route;
 use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 use serde::{Deserialize, Serialize};

@@ -4,7 +4,7 @@
 use crate::calls::{CallRoute, ToProcess};
 use crate::{ApiError, ClusterClient, role_calls};
 use async_trait::async_trait;
-use frontdesk_core::presence::ClusterNode;
+use frontdesk_presence_core::ClusterNode;
 use frontdesk_runtime::changes::{Change, ChangeFeed, ChangePeers, MAX_SPREAD_WAIT};
 use futures::future::join_all;
 use std::time::Duration;

@@ -9,7 +9,7 @@ use crate::ApiError;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub(crate) struct WithDeadlines<Role: ?Sized>(pub(crate) Arc<Role>);
+pub struct WithDeadlines<Role: ?Sized>(pub Arc<Role>);
 
 /// Waits for a call for at most `limit`. After that it returns `Unavailable`, with `callee` in the
 /// message.
@@ -21,34 +21,5 @@ pub async fn with_deadline<T>(
     match tokio::time::timeout(limit, call).await {
         Ok(result) => result,
         Err(_) => Err(ApiError::unavailable(format!("{callee} did not answer in time"))),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::api::courier::{Courier, PUSH_DEADLINE, PushedCommit};
-    use tokio::time::Instant;
-
-    struct StuckCourier;
-
-    #[async_trait::async_trait]
-    impl Courier for StuckCourier {
-        async fn observe_commits(&self, _: Vec<PushedCommit>) -> Result<(), ApiError> {
-            std::future::pending().await
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn call_in_the_same_process_ends_at_its_declared_deadline() {
-        let courier: Arc<dyn Courier> = Arc::new(StuckCourier);
-        let courier = courier.with_deadlines();
-        let started_at = Instant::now();
-
-        let call = courier.observe_commits(Vec::new());
-        let result = tokio::time::timeout(Duration::from_secs(60), call).await.unwrap();
-
-        assert_eq!(result, Err(ApiError::unavailable("observe_commits did not answer in time")));
-        assert_eq!(started_at.elapsed(), PUSH_DEADLINE);
     }
 }

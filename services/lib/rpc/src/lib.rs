@@ -1,11 +1,10 @@
-//! Calls between the roles of the engine, and their transport.
+//! Carries calls between the processes of a cluster, and declares the calls to `presence`.
 //! A caller cannot tell whether the other role runs in the same process.
 //!
-//! `api` declares the trait of each such role, and `services` connects it with its gRPC service.
-//! `frontdesk-desk-rpc` declares the calls to the other roles, and `calls` carries those too.
-//! `remote` and `commands` have the clients for roles in other processes. `LocalRoles`
+//! `api` declares the traits of presence and of a process, and `calls` carries the calls of all roles.
+//! `frontdesk-conversation-rpc` and `frontdesk-desk-rpc` declare those of the other roles. `LocalRoles`
 //! serves this process's roles to others, and `ClusterClient` knows which process owns each shard.
-//! This crate contains no business rules.
+//! This crate contains no business rules, and knows nothing of conversations.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 
@@ -13,19 +12,19 @@ pub mod api;
 pub mod calls;
 mod change_feed;
 mod cluster;
-mod commands;
 mod deadline;
 mod direct_deliveries;
 mod fair_channel;
 mod format_gate;
+pub mod grpc_service;
 mod local_roles;
 mod metrics;
 mod placement;
+mod presence_service;
 mod private_file;
-mod remote;
-mod services;
+mod remote_presence;
 pub mod tls;
-mod wire;
+pub mod wire;
 
 use wire::WireOwner;
 
@@ -35,8 +34,7 @@ pub use cluster::{
     ChannelPool, ClusterClient, ClusterSettings, ProcessClient, VoterClient, VoterClocks,
     find_stuck_shard_task,
 };
-pub use commands::RemoteSessions;
-pub use deadline::with_deadline;
+pub use deadline::{WithDeadlines, with_deadline};
 pub use direct_deliveries::DirectDeliverySender;
 pub use fair_channel::{FairReceiver, FairSender, fair_channel};
 pub use format_gate::{
@@ -46,4 +44,4 @@ pub use frontdesk_proto::ApiError;
 pub use local_roles::LocalRoles;
 pub use placement::{AcquireError, ShardHost, ShardOwnership, follow_placement};
 pub use private_file::write_file_durably;
-pub use remote::{RemoteConversationObserver, RemotePresence};
+pub use remote_presence::RemotePresence;

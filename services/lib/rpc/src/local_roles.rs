@@ -1,26 +1,15 @@
 //! Serves the roles of this process to all processes of the cluster, including itself.
 
+use crate::api::process::ProcessCalls;
 use crate::api::voter::{GroupUpdateStreamFn, Voter};
 use crate::calls::{MAX_MESSAGE_BYTES, OwnServices, RoleService};
 use crate::change_feed::ChangeListener;
 use crate::cluster::ChannelPool;
 use crate::direct_deliveries::direct_delivery_service;
-
-use crate::api::courier::Courier;
-use crate::api::process::ProcessCalls;
-use crate::api::queueing::Queueing;
-use crate::api::routing::{ConversationObserver, Routing};
-use crate::api::sessions::Sessions;
-use crate::services::{
-    CourierServer, PresenceServer, QueueingServer, RoutingServer, SessionsServer,
-};
+use crate::presence_service::PresenceServer;
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
-use frontdesk_proto::internal::courier_service_server::CourierServiceServer;
 use frontdesk_proto::internal::presence_service_server::PresenceServiceServer;
-use frontdesk_proto::internal::queueing_service_server::QueueingServiceServer;
-use frontdesk_proto::internal::routing_service_server::RoutingServiceServer;
-use frontdesk_proto::internal::sessions_service_server::SessionsServiceServer;
 use frontdesk_runtime::changes::ChangeFeed;
 use std::sync::Arc;
 use tokio::sync::mpsc;
@@ -35,40 +24,6 @@ pub struct LocalRoles {
 impl LocalRoles {
     pub fn add_process(self, process: Arc<dyn ProcessCalls>) -> Self {
         self.add_service(process.into_service())
-    }
-
-    pub fn add_sessions(mut self, role: Arc<dyn Sessions>) -> Self {
-        let server = SessionsServiceServer::new(SessionsServer { role });
-        self.routes = self.routes.add_service(server.max_decoding_message_size(MAX_MESSAGE_BYTES));
-        self
-    }
-
-    pub fn add_queueing(self, role: Arc<impl Queueing + ConversationObserver>) -> Self {
-        self.add_queueing_server(QueueingServer { observer: role.clone(), role })
-    }
-
-    /// Not generic, so that the caller's crate does not compile the gRPC server.
-    fn add_queueing_server(mut self, server: QueueingServer) -> Self {
-        let server = QueueingServiceServer::new(server);
-        self.routes = self.routes.add_service(server.max_decoding_message_size(MAX_MESSAGE_BYTES));
-        self
-    }
-
-    pub fn add_routing(self, role: Arc<impl Routing + ConversationObserver>) -> Self {
-        self.add_routing_server(RoutingServer { observer: role.clone(), role })
-    }
-
-    /// Not generic, so that the caller's crate does not compile the gRPC server.
-    fn add_routing_server(mut self, server: RoutingServer) -> Self {
-        let server = RoutingServiceServer::new(server);
-        self.routes = self.routes.add_service(server.max_decoding_message_size(MAX_MESSAGE_BYTES));
-        self
-    }
-
-    pub fn add_courier(mut self, role: Arc<dyn Courier>) -> Self {
-        let server = CourierServiceServer::new(CourierServer { role });
-        self.routes = self.routes.add_service(server.max_decoding_message_size(MAX_MESSAGE_BYTES));
-        self
     }
 
     /// Every member of a cluster needs it, because a desk waits for all of them after a change.

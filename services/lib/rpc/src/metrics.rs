@@ -1,6 +1,6 @@
-//! Metrics of shard placement, and of commands to shards of other processes.
+//! Metrics of shard placement.
 
-use frontdesk_core::presence::NodeRole;
+use frontdesk_presence_core::NodeRole;
 use frontdesk_telemetry::metric_catalog;
 
 #[derive(Debug, Clone, Copy, strum::IntoStaticStr)]
@@ -23,16 +23,4 @@ pub(crate) fn record_shard_move(
     let role = role.as_str();
     metric_catalog::PLACEMENT_MOVES.with_labels([role, move_step.into()]).increment(shards as u64);
     metric_catalog::PLACEMENT_OWNED_SHARDS.with_labels([role]).set(owned_shards as f64);
-}
-
-/// Why a command could not be sent.
-#[derive(Debug, Clone, Copy, strum::IntoStaticStr)]
-#[strum(serialize_all = "snake_case")]
-pub(crate) enum CommandRejection {
-    OwnerQueueFull,
-    NoOwner,
-}
-
-pub(crate) fn count_rejected_command(rejection: CommandRejection) {
-    metric_catalog::COMMANDS_REJECTED.with_labels([rejection.into()]).increment(1);
 }

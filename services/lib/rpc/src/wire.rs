@@ -2,13 +2,13 @@
 
 use frontdesk_proto::ApiError;
 
-pub(crate) use frontdesk_proto::wire::{Wire, read_field};
-pub(crate) use frontdesk_proto::{wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper};
+pub use frontdesk_proto::wire::{Wire, read_field};
+pub use frontdesk_proto::{wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper};
 
 /// Marks the implementations of `Wire` in this crate.
 pub struct WireOwner;
 
 /// The sender is a process of this cluster, so a malformed message is a bug.
-pub(crate) fn decoding_error(error: impl std::fmt::Display) -> ApiError {
+pub fn decoding_error(error: impl std::fmt::Display) -> ApiError {
     ApiError::Internal(format!("cannot decode a message from another process: {error}"))
 }

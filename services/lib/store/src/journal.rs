@@ -7,11 +7,11 @@
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_conversation::commit_log::{LogPage, LogPosition};
+use frontdesk_conversation::erasure::{ErasedDataRemnants, PendingErasure};
+use frontdesk_conversation::{ConversationSummary, TimerFilter, TimerPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::commit_log::{LogPage, LogPosition};
-use frontdesk_core::conversation::{ConversationSummary, TimerFilter, TimerPosition};
-use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;

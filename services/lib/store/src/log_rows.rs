@@ -7,7 +7,7 @@
 
 use crate::journal::Append;
 use crate::packed_records::{take_array, take_bytes, take_u32};
-use frontdesk_core::commit_log::{
+use frontdesk_conversation::commit_log::{
     CommitKind, LogCoverage, LogEntry, LogMark, LogPage, LogPosition, MergedEntries,
 };
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};

@@ -2,7 +2,7 @@
 //! The codes belong to the stored format.
 
 use crate::journal::{Append, DedupKey, MAX_PAYLOAD_BYTES, RecordPageQuery, Snapshot};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     ConversationPhase, ConversationSummary, ErasedReason, NO_TIMER, TimerPosition,
 };
 use frontdesk_core::ids::{ConversationId, Seq};

@@ -1,8 +1,8 @@
 //! The checks that decide whether a member of the cluster is ready, and ways to combine them.
 
 use crate::health_listener::check_journal_is_readable;
-use frontdesk_core::presence::NodeRole;
 use frontdesk_gateway::ReadinessCheck;
+use frontdesk_presence_core::NodeRole;
 use frontdesk_rpc::ClusterClient;
 use frontdesk_store::journal::Journal;
 use futures::FutureExt as _;

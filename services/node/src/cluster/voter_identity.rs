@@ -9,8 +9,8 @@ use super::role_process::RoleProcess;
 use crate::cluster_settings::{ClusterSettingsSection, VoterSettings};
 use crate::health_listener::DebugPages;
 use crate::private_folder::create_private_folder;
-use frontdesk_core::presence::{FoundingProgress, FoundingStep, next_founding_step};
 use frontdesk_presence::{FounderSettings, has_raft_log};
+use frontdesk_presence_core::{FoundingProgress, FoundingStep, next_founding_step};
 use frontdesk_rpc::api::process::ProcessCalls as _;
 use frontdesk_rpc::api::voter::{Voter as _, VoterId, VoterStatus};
 use frontdesk_rpc::{

@@ -1,9 +1,9 @@
 //! Finds the Markdown files of a folder, and reads each one's language and slug from its path.
 //! It knows the layouts of Docusaurus and Hugo.
 
+use frontdesk_conversation::content::text::fold_words;
 use frontdesk_core::language::Language;
 use frontdesk_core::stable_hash::hash_bytes;
-use frontdesk_core::text::fold_words;
 use frontdesk_desk_core::articles::{folder_category, make_slug};
 use frontdesk_runtime::WithPath as _;
 use std::path::{Path, PathBuf};

@@ -10,7 +10,7 @@ use crate::health_listener::format_cell;
 use comfy_table::Table;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::presence::NodeRole;
+use frontdesk_presence_core::NodeRole;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 

@@ -5,7 +5,7 @@ use super::error::CtlError;
 use super::output::print_json;
 use crate::cli::{HealthListenerArgs, LogLevelArgs, OutputFormat};
 use crate::settings;
-use frontdesk_core::presence::NodeRole;
+use frontdesk_presence_core::NodeRole;
 use futures::future::join_all;
 use http_body_util::{BodyExt as _, Limited};
 use reqwest::header::CONTENT_TYPE;

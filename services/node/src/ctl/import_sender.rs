@@ -3,9 +3,9 @@
 
 use super::ApiClient;
 use super::import_threads::split_long_thread;
-use frontdesk_core::conversation::MAX_IMPORTS_PER_REQUEST;
+use frontdesk_conversation::MAX_IMPORTS_PER_REQUEST;
+use frontdesk_conversation::automation::rules::MAX_CANNED_REPLIES;
 use frontdesk_core::format::DataFormat;
-use frontdesk_core::rules::MAX_CANNED_REPLIES;
 use frontdesk_desk::import_files::NumberCheck;
 use frontdesk_proto::client_errors::grpc_retry_delay;
 use frontdesk_proto::method::UnaryRequest;

@@ -6,7 +6,7 @@ use super::health_requests::fetch_rows_of_role;
 use super::output::print_answer;
 use super::table;
 use crate::cli::{OutputFormat, TopArgs};
-use frontdesk_core::presence::NodeRole;
+use frontdesk_presence_core::NodeRole;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::path::PathBuf;

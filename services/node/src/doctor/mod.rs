@@ -24,8 +24,8 @@ use crate::plural::format_count;
 use crate::process_role::ProcessRole;
 use crate::settings::{self, FrontdeskSettings, SettingsError};
 use finding::{DoctorFinding, DoctorVerdict};
-use frontdesk_core::presence::NodeRole;
 use frontdesk_desk_store::desk::DeskDatabase;
+use frontdesk_presence_core::NodeRole;
 use std::cmp::Reverse;
 use std::path::Path;
 

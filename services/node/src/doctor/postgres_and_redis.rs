@@ -7,7 +7,7 @@ use crate::clock::now;
 use frontdesk_bus::{Bus as _, RedisBus, RedisServerStatus, RedisSettings, read_redis_status};
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::{NodeRole, build_node_id};
+use frontdesk_presence_core::{NodeRole, build_node_id};
 use frontdesk_store::postgres::{
     PostgresExamination, PostgresReplication, PostgresSettings, examine_postgres,
 };

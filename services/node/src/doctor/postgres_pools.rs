@@ -1,8 +1,8 @@
 //! Checks that a database accepts the connections that all processes open under load.
 
 use super::finding::{DoctorFinding, DoctorVerdict};
-use frontdesk_core::presence::NodeRole;
 use frontdesk_desk_store::postgres::rehearse_connections;
+use frontdesk_presence_core::NodeRole;
 use frontdesk_store::postgres::{PostgresExamination, PostgresSettings};
 use std::collections::BTreeSet;
 

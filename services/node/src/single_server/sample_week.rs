@@ -7,7 +7,7 @@ use super::sample_import::{DAY_SECONDS, build_import_request, call_desk, set_sam
 use super::sample_questions::import_sample_questions;
 use super::sample_routine::generate_routine_conversations;
 use crate::operator_identity::current_operator;
-use frontdesk_core::conversation::MAX_IMPORTS_PER_REQUEST;
+use frontdesk_conversation::MAX_IMPORTS_PER_REQUEST;
 use frontdesk_desk::DevSite;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{

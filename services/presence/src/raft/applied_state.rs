@@ -1,10 +1,10 @@
 //! The last applied state of this voter, for local reads, and notifications about its changes.
 
-use frontdesk_core::presence::{
+use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::{
     AgentView, PresenceAction, PresenceCommand, PresenceReply, PresenceState, RoleShard,
     ShardPlacement,
 };
-use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::api::presence::PresenceChange;
 use parking_lot::RwLock;
 use std::sync::Arc;

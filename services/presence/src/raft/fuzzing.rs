@@ -4,7 +4,7 @@
 use super::encoding::{decode_json, decode_snapshot, encode_json, encode_snapshot};
 use crate::raft::types::{RaftEntry, RaftSnapshotMeta, TypeConfig, Vote};
 use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::{PresenceAction, PresenceCommand, PresenceState, RequestId};
+use frontdesk_presence_core::{PresenceAction, PresenceCommand, PresenceState, RequestId};
 use frontdesk_rpc::api::voter::MembershipChange;
 use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest};
 use serde::Serialize;
@@ -65,7 +65,7 @@ pub fn fuzz_command_log(bytes: &[u8]) -> bool {
         restored = decode_json(&snapshot).expect("cannot decode the encoded state");
         assert!(restored == state, "the restored state differs after entry {index}");
     }
-    let _ = frontdesk_core::presence::plan_placement(&state, state.latest_time());
+    let _ = frontdesk_presence_core::plan_placement(&state, state.latest_time());
     true
 }
 

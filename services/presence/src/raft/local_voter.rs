@@ -9,11 +9,11 @@ use super::{
 };
 use crate::raft::node_liveness::NodeLiveness;
 use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::{
-    GracePlan, GraceRenewal, PresenceAction, PresenceCommand, PresenceReply, RequestId,
-};
 use frontdesk_core::silence::Reachability;
 use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::{
+    GracePlan, GraceRenewal, PresenceAction, PresenceCommand, PresenceReply, RequestId,
+};
 use frontdesk_rpc::api::voter::{PresenceProposal, VoterId};
 use frontdesk_runtime::clock::Clock;
 use futures::TryStreamExt as _;

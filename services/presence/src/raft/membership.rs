@@ -4,8 +4,8 @@
 use super::GroupError;
 use super::local_voter::{LocalVoter, Raft, fatal_to_group_error};
 use super::types::TypeConfig;
-use frontdesk_core::presence::{PresenceAction, RequestId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::{PresenceAction, RequestId};
 use frontdesk_rpc::api::voter::{MembershipChange, PresenceGroupStatus, VoterId, VoterStatus};
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ClientWriteError, RaftError};
@@ -141,7 +141,7 @@ impl LocalVoter {
         // Writes an entry without any effect. Its index provides an id that was never used before.
         let request = RequestId::from_uuid(Uuid::now_v7());
         let now = self.clock.now();
-        let entry = frontdesk_core::presence::PresenceCommand {
+        let entry = frontdesk_presence_core::PresenceCommand {
             request,
             proposed_at: now,
             action: PresenceAction::Expire,

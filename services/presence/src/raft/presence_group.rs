@@ -13,10 +13,10 @@ use super::{
     storage,
 };
 use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::{
+use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::{
     FoundingProgress, GracePlan, PresenceAction, PresenceReply, PresenceState, RequestId,
 };
-use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::api::presence::PresenceChange;
 use frontdesk_rpc::api::voter::{MembershipChange, PresenceGroupStatus, VoterId};
 use frontdesk_runtime::Supervisor;

@@ -1,6 +1,6 @@
 //! Configures the consensus library's types.
 
-use frontdesk_core::presence::{PresenceCommand, PresenceReply};
+use frontdesk_presence_core::{PresenceCommand, PresenceReply};
 use std::sync::Arc;
 
 /// A serialized state, shared by the code that sends it and the code that stores it.
@@ -26,7 +26,7 @@ pub(crate) type RaftSnapshot = openraft::type_config::alias::SnapshotOf<TypeConf
 #[cfg(test)]
 frontdesk_fakes::test_stored_samples!(
     raft_entry: RaftEntry,
-    raft_snapshot: frontdesk_core::presence::PresenceState,
+    raft_snapshot: frontdesk_presence_core::PresenceState,
     raft_snapshot_meta: RaftSnapshotMeta,
     raft_vote: Vote,
 );

@@ -2,7 +2,7 @@
 
 use super::{PlacementChange, PresenceGroup};
 use frontdesk_core::ids::AgentId;
-use frontdesk_core::presence::{AgentDelta, AgentView, PresenceState};
+use frontdesk_presence_core::{AgentDelta, AgentView, PresenceState};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::presence::PresenceChange;
 use frontdesk_rpc::api::voter::ClusterUpdate;

@@ -6,8 +6,8 @@ use super::update_stream::stream_cluster_updates;
 use super::{GroupError, PresenceGroup};
 use async_trait::async_trait;
 use frontdesk_core::ids::{NodeId, SiteId};
-use frontdesk_core::presence::{AgentKey, AgentView, PresenceAction, PresenceReply, RequestId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::{AgentKey, AgentView, PresenceAction, PresenceReply, RequestId};
 use frontdesk_rpc::api::cluster_view::ClusterView;
 use frontdesk_rpc::api::voter::{
     MembershipChange, PresenceGroupStatus, PresenceProposal, Voter, VoterId,

@@ -5,14 +5,14 @@
 use async_trait::async_trait;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId, NodeId};
-use frontdesk_core::presence::{
-    AgentKey, AgentProfile, AgentStatus, NodeRole, PresenceAction, PresenceReply, PresenceState,
-    RequestId, build_node_id,
-};
 use frontdesk_core::time::Timestamp;
 use frontdesk_presence::{
     GroupError, GroupSettings, LocalRouter, PresenceGroup, RaftTransport, RaftTransportError,
     VoterAddress, VoterDisk, VoterRequest, VoterRequestKind,
+};
+use frontdesk_presence_core::{
+    AgentKey, AgentProfile, AgentStatus, NodeRole, PresenceAction, PresenceReply, PresenceState,
+    RequestId, build_node_id,
 };
 use frontdesk_rpc::api::voter::VoterId;
 use frontdesk_runtime::clock::SystemClock;

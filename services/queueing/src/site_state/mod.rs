@@ -6,18 +6,18 @@ mod wait_estimates;
 
 use crate::overflow::UnservedConversation;
 use crate::position_updates::{self, PositionUpdateFilter};
-use frontdesk_core::engine_config::EngineConfig;
-use frontdesk_core::ids::{AgentId, QueueId};
-use frontdesk_core::opening_hours::{OpeningHours, OpeningState};
-use frontdesk_core::presence::AgentView;
-use frontdesk_core::queue::{
+use frontdesk_conversation::automation::rules::AlarmTime;
+use frontdesk_conversation::engine_config::EngineConfig;
+use frontdesk_conversation::opening_hours::{OpeningHours, OpeningState};
+use frontdesk_conversation::queue::{
     AlarmSchedule, OnlineAgentCounts, OrderKey, SharedCapacity, SiteQueues,
 };
-use frontdesk_core::queue_config::QueueConfig;
-use frontdesk_core::rules::AlarmTime;
+use frontdesk_conversation::queue_config::QueueConfig;
+use frontdesk_conversation_rpc::api::queueing::{QueueKey, QueueView};
+use frontdesk_core::ids::{AgentId, QueueId};
 use frontdesk_core::silence::Reachability;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::api::queueing::{QueueKey, QueueView};
+use frontdesk_presence_core::AgentView;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;

@@ -3,10 +3,10 @@
 use super::SiteState;
 use super::wait_estimates::SiteWaitEstimator;
 use crate::position_updates;
+use frontdesk_conversation::queue::{OfferState, WaitEstimate};
+use frontdesk_conversation_rpc::api::queueing::QueuePosition;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::queue::{OfferState, WaitEstimate};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::api::queueing::QueuePosition;
 
 impl SiteState {
     pub(crate) fn compute_queue_position(

@@ -2,13 +2,13 @@
 //! can take the conversation, so rare requirements lead to longer waits.
 
 use super::SiteState;
-use frontdesk_core::agent_matching::{
+use frontdesk_conversation::agent_matching::{
     EligibilityCache, EligibilityStep, RequirementKey, estimate_wait,
 };
-use frontdesk_core::ids::QueueId;
-use frontdesk_core::queue::{
+use frontdesk_conversation::queue::{
     OfferState, OrderKey, SharedCapacity, WaitEstimate, WaitingConversation,
 };
+use frontdesk_core::ids::QueueId;
 use frontdesk_core::time::Timestamp;
 use std::collections::HashMap;
 

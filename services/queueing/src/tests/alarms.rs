@@ -1,9 +1,11 @@
 //! Tests alarms, from the settings to the conversation, with a paused clock.
 
 use super::fixture::*;
-use frontdesk_core::conversation::{Command, ConversationPhase, QueuedReason, VisitorConnection};
-use frontdesk_core::localized_text::LocalizedText;
-use frontdesk_core::rules::{AlarmKind, PriorityChange, Rule, RuleAction, RuleTrigger};
+use frontdesk_conversation::automation::rules::{
+    AlarmKind, PriorityChange, Rule, RuleAction, RuleTrigger,
+};
+use frontdesk_conversation::content::localized_text::LocalizedText;
+use frontdesk_conversation::{Command, ConversationPhase, QueuedReason, VisitorConnection};
 use frontdesk_core::time::Millis;
 use frontdesk_runtime::changes::ChangeTopic;
 

@@ -4,9 +4,9 @@ use super::fixture::*;
 use crate::due_actions::DueActionRunner;
 use crate::overflow::{UnservedCommandSender, UnservedConversation};
 use crate::settings::QueueingSettings;
-use frontdesk_core::conversation::{UnservedAction, UnservedReason};
+use frontdesk_conversation::{UnservedAction, UnservedReason};
+use frontdesk_conversation_rpc::api::queueing::Queueing as _;
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::api::queueing::Queueing as _;
 use futures::FutureExt as _;
 
 fn quiet_site() -> SiteId {

@@ -5,24 +5,22 @@ use crate::deps::QueueingDeps;
 use crate::service::{QueueingService, start_queueing};
 use crate::settings::QueueingSettings;
 use crate::site_group::{SiteGroup, SiteGroupMessage};
-use frontdesk_core::conversation::{
-    Command, ConversationSummary, TransferTarget, VisitorConnection,
-};
+use frontdesk_conversation::automation::rules::{Rule, RuleEngine};
+use frontdesk_conversation::queue::{QueueLimits, WaitingConversation};
+use frontdesk_conversation::{Command, ConversationSummary, TransferTarget, VisitorConnection};
+use frontdesk_conversation_rpc::api::queueing::{QueueKey, QueuePosition, Queueing as _};
+use frontdesk_conversation_rpc::api::routing::ConversationObserver as _;
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_core::ids::{ConversationId, OfferId};
-use frontdesk_core::presence::{AgentProfile, PresenceAction};
 use frontdesk_core::principal::{Origin, Participant, UserRole};
-use frontdesk_core::queue::{QueueLimits, WaitingConversation};
-use frontdesk_core::rules::{Rule, RuleEngine};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_fakes::{
     FakeEngine, FakePresence, TestClock, new_message, start_request, test_principal,
 };
+use frontdesk_presence_core::{AgentProfile, PresenceAction};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ShardOwnership;
 use frontdesk_rpc::api::presence::Presence;
-use frontdesk_rpc::api::queueing::{QueueKey, QueuePosition, Queueing as _};
-use frontdesk_rpc::api::routing::ConversationObserver as _;
-use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::clock::Clock as _;
 use frontdesk_runtime::{Supervisor, tasks};
 use std::sync::Arc;

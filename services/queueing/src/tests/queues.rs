@@ -3,13 +3,13 @@
 use super::fixture::*;
 use crate::service::QueueingService;
 use crate::site_group::SiteGroupMessage;
+use frontdesk_conversation_rpc::api::queueing::Queueing;
+use frontdesk_conversation_rpc::api::routing::ConversationObserver;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch};
-use frontdesk_core::presence::AgentStatus::{Offline, Online};
-use frontdesk_core::presence::AgentView;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::api::queueing::Queueing;
-use frontdesk_rpc::api::routing::ConversationObserver;
+use frontdesk_presence_core::AgentStatus::{Offline, Online};
+use frontdesk_presence_core::AgentView;
 use frontdesk_rpc::{ApiError, ShardHost as _, ShardOwnership};
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::changes::ChangeTopic;

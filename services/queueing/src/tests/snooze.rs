@@ -1,7 +1,7 @@
 //! Tests the timers of snoozed conversations, with a paused clock.
 
 use super::fixture::*;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     Command, ContactDetails, ConversationPhase, ConversationSummary, SnoozeRequest,
     VisitorConnection, WakesOn,
 };

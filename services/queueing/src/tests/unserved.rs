@@ -3,11 +3,11 @@
 
 use super::fixture::*;
 use crate::site_group::SiteGroupMessage;
-use frontdesk_core::conversation::{ContactStatus, ConversationPhase, ConversationSummary};
-use frontdesk_core::engine_config::EngineConfig;
+use frontdesk_conversation::engine_config::EngineConfig;
+use frontdesk_conversation::opening_hours::OpeningHours;
+use frontdesk_conversation::queue::{QueueLimits, UnservedPolicy};
+use frontdesk_conversation::{ContactStatus, ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::CalendarId;
-use frontdesk_core::opening_hours::OpeningHours;
-use frontdesk_core::queue::{QueueLimits, UnservedPolicy};
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::ShardOwnership;
 use std::sync::Arc;

@@ -4,12 +4,12 @@ use super::{RETRY_PAUSE, Router};
 use crate::agent_views::{AgentUpdateEffect, has_active_reservation};
 use crate::operations::{ConversationOperation, RoutingTaskResult};
 use crate::reconcile::{self, Inconsistency, ReconcileData};
+use frontdesk_conversation_rpc::api::paging::OpenConversationPager;
+use frontdesk_conversation_rpc::api::reconcile_schedule::{ReconcileCause, is_push_overdue};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
-use frontdesk_core::presence::{AgentView, ReservationState};
 use frontdesk_core::time::Millis;
+use frontdesk_presence_core::{AgentView, ReservationState};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::paging::OpenConversationPager;
-use frontdesk_rpc::api::reconcile_schedule::{ReconcileCause, is_push_overdue};
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 

@@ -3,7 +3,7 @@
 
 use super::{RETRY_PAUSE, Router};
 use crate::operations::{ConversationOperation, RoutingTaskResult};
-use frontdesk_core::engine_config::EngineConfig;
+use frontdesk_conversation::engine_config::EngineConfig;
 use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::changes::ChangedSites;

@@ -4,13 +4,11 @@
 use super::offer_answer::ReportAndAnswer;
 use super::{SagaReport, SagaRunner, report_with_summary};
 use crate::routed_conversations::HeldCapacity;
-use frontdesk_core::conversation::{
-    AssignRequest, Command, ConversationPhase, ConversationSummary,
-};
+use frontdesk_conversation::{AssignRequest, Command, ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId};
-use frontdesk_core::presence::AgentQueueLimit;
 use frontdesk_core::rejection;
 use frontdesk_core::time::Millis;
+use frontdesk_presence_core::AgentQueueLimit;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::presence::ReserveRequest;
 use frontdesk_telemetry::metric_catalog;

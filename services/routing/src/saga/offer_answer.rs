@@ -3,7 +3,7 @@
 use super::{SagaReport, SagaRunner, report_with_summary};
 use crate::metrics::{self, OfferResult};
 use crate::routed_conversations::HeldCapacity;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     Command, ConversationPhase, ConversationSummary, MAX_REASON_BYTES, Offer, OfferOutcome,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, SiteId};

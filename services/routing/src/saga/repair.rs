@@ -5,12 +5,12 @@ use crate::agent_views::has_active_reservation;
 use crate::calls;
 use crate::metrics::{self, OfferResult};
 use crate::routed_conversations::HeldCapacity;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     Command, ConversationPhase, ConversationSummary, Offer, OfferOutcome,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
-use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::time::Millis;
+use frontdesk_presence_core::{AgentStatus, AgentView};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::presence::ReserveRequest;
 use std::sync::Arc;

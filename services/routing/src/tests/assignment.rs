@@ -4,14 +4,12 @@ use super::fixture::*;
 use crate::operations::{ConversationOperation, OperationRunner, RoutingTaskResult};
 use crate::saga::SagaRunner;
 use crate::site_agent_matcher::SiteAgentMatcher;
-use frontdesk_core::conversation::{
-    Command, ConversationPhase, ConversationSummary, TransferTarget,
-};
-use frontdesk_core::presence::{AgentStatus, ReservationState};
+use frontdesk_conversation::{Command, ConversationPhase, ConversationSummary, TransferTarget};
+use frontdesk_conversation_rpc::api::routing::Routing;
 use frontdesk_core::principal::{Participant, UserRole};
+use frontdesk_presence_core::{AgentStatus, ReservationState};
 use frontdesk_proto::v1::{OfferOutcome, server_frame::Frame};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::routing::Routing;
 use std::sync::Arc;
 
 /// There are also more of them than one round takes from a queue.

@@ -3,12 +3,10 @@
 
 use super::fixture::*;
 use CrashTestEvent::*;
-use frontdesk_core::conversation::{
-    Command, ConversationPhase, SnoozeRequest, TransferTarget, WakesOn,
-};
-use frontdesk_core::presence::{AgentStatus, ReservationState};
+use frontdesk_conversation::{Command, ConversationPhase, SnoozeRequest, TransferTarget, WakesOn};
+use frontdesk_conversation_rpc::api::routing::Routing;
 use frontdesk_core::principal::UserRole;
-use frontdesk_rpc::api::routing::Routing;
+use frontdesk_presence_core::{AgentStatus, ReservationState};
 use proptest::prelude::*;
 use std::collections::HashMap;
 use std::time::Duration;

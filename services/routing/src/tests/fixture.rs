@@ -5,22 +5,22 @@ use crate::deps::RoutingDeps;
 use crate::service::{RoutingService, start_routing};
 use crate::settings::RoutingSettings;
 use frontdesk_bus::{Bus as _, Subscription, SubscriptionItem};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::engine_config::EngineConfig;
+use frontdesk_conversation::{
     Command, ConversationPhase, ConversationSummary, Offer, StartRequest,
 };
-use frontdesk_core::engine_config::EngineConfig;
+use frontdesk_conversation_rpc::api::routing::Routing as _;
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_core::ids::OfferId;
-use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView, PresenceAction};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_core::time::Millis;
 use frontdesk_fakes::{
     FakeEngine, FakePresence, TestClock, at_second, start_request, test_gateway_id, test_principal,
 };
+use frontdesk_presence_core::{AgentProfile, AgentStatus, AgentView, PresenceAction};
 use frontdesk_proto::internal::{DeliveryBatch, delivery::Kind};
 use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
 use frontdesk_rpc::api::presence::Presence;
-use frontdesk_rpc::api::routing::Routing as _;
-use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_rpc::{ApiError, ShardOwnership};
 use frontdesk_runtime::Supervisor;
 use futures::FutureExt as _;

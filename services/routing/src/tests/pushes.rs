@@ -1,14 +1,14 @@
 //! Tests that routing works from pushes alone, and recovers when one is lost, late or repeated.
 
 use super::fixture::*;
+use frontdesk_conversation::Command;
+use frontdesk_conversation_rpc::api::routing::ConversationObserver as _;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::Epoch;
-use frontdesk_core::presence::ReservationState;
 use frontdesk_core::principal::UserRole;
 use frontdesk_fakes::Fault;
+use frontdesk_presence_core::ReservationState;
 use frontdesk_rpc::ShardHost as _;
-use frontdesk_rpc::api::routing::ConversationObserver as _;
 use std::sync::Arc;
 
 /// Ann is online with two slots. The comparisons of the start are over, and the first audit is 55 s

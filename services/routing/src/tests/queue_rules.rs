@@ -1,12 +1,12 @@
 //! Tests the rules of queues: automatic acceptance, counting and limits.
 
 use super::fixture::*;
-use frontdesk_core::agent_matching::{AcceptanceMode, LanguageRequirement, MatchingRules};
-use frontdesk_core::conversation::{Command, ConversationPhase};
-use frontdesk_core::engine_config::EngineConfig;
-use frontdesk_core::presence::{AgentProfile, AgentStatus, ReservationState};
+use frontdesk_conversation::agent_matching::{AcceptanceMode, LanguageRequirement, MatchingRules};
+use frontdesk_conversation::engine_config::EngineConfig;
+use frontdesk_conversation::{Command, ConversationPhase};
 use frontdesk_core::principal::UserRole;
 use frontdesk_fakes::start_request;
+use frontdesk_presence_core::{AgentProfile, AgentStatus, ReservationState};
 use std::sync::Arc;
 
 fn matching_rules(rules: MatchingRules) -> impl FnOnce(&mut EngineConfig) {

@@ -2,9 +2,9 @@
 
 use super::fixture::*;
 use crate::router::{Router, RouterMessage, start_router};
-use frontdesk_core::conversation::Offer;
+use frontdesk_conversation::Offer;
+use frontdesk_conversation_rpc::api::routing::{ConversationObserver as _, Routing as _};
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::api::routing::{ConversationObserver as _, Routing as _};
 use frontdesk_runtime::clock::Clock as _;
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! Tests that snoozing frees the slot, and who gets a woken conversation.
 
 use super::fixture::*;
-use frontdesk_core::conversation::{Command, SnoozeRequest, WakesOn};
+use frontdesk_conversation::{Command, SnoozeRequest, WakesOn};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::principal::UserRole;
 use frontdesk_proto::v1::server_frame::Frame;

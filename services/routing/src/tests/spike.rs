@@ -1,8 +1,8 @@
 //! Tests that the work of routing stays bounded when there are many conversations.
 
 use super::fixture::*;
-use frontdesk_rpc::api::paging::OpenConversationPager;
-use frontdesk_rpc::api::routing::Routing as _;
+use frontdesk_conversation_rpc::api::paging::OpenConversationPager;
+use frontdesk_conversation_rpc::api::routing::Routing as _;
 use frontdesk_runtime::clock::Clock as _;
 
 #[tokio::test(start_paused = true)]

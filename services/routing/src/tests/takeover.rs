@@ -1,12 +1,12 @@
 //! Tests taking conversations over, returning them to the queue, and guests.
 
 use super::fixture::*;
-use frontdesk_core::conversation::{Command, QueuedReason};
-use frontdesk_core::presence::{AgentStatus, ReservationState};
+use frontdesk_conversation::{Command, QueuedReason};
+use frontdesk_conversation_rpc::api::routing::Routing;
 use frontdesk_core::principal::{Participant, UserRole};
+use frontdesk_presence_core::{AgentStatus, ReservationState};
 use frontdesk_proto::v1::{OfferOutcome, ServerFrame, server_frame::Frame};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::routing::Routing;
 use prost::Message as _;
 
 async fn take_over(fixture: &RoutingFixture, role: UserRole, id: u128) -> Result<(), ApiError> {

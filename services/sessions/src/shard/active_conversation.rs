@@ -2,10 +2,10 @@
 
 use crate::shard_requests::{DeferredReply, ShardRequest};
 use bytes::{Bytes, BytesMut};
+use frontdesk_conversation::{Conversation, ConversationSummary, Event, EventBody};
+use frontdesk_conversation_proto::{ReadAccessChange, encode_event_into};
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{Conversation, ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::{AgentId, Seq, VisitorId};
-use frontdesk_proto::convert::{ReadAccessChange, encode_event_into};
 use frontdesk_proto::v1::TurnState;
 use frontdesk_store::journal::{DedupKey, Record};
 use frontdesk_telemetry::traces::Span;
@@ -275,7 +275,7 @@ impl Uncommitted {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::conversation::MAX_RECENT_MESSAGE_IDS;
+    use frontdesk_conversation::MAX_RECENT_MESSAGE_IDS;
 
     /// A live conversation may take 1 KiB. Its recent message ids take 45 bytes each on the heap,
     /// and its names and first words about 100 bytes. Box a new field instead of raising the limit.

@@ -6,10 +6,10 @@ use super::attached_gateways::AttachedGateways;
 use super::shard_state::Shard;
 use crate::actor_map::ActorState;
 use crate::shard_statistics::ConversationView;
-use frontdesk_core::conversation::ConversationPhase;
+use frontdesk_conversation::ConversationPhase;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::presence::node_name;
 use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::node_name;
 
 impl Shard {
     /// `None` when the conversation is neither in memory nor being loaded.

@@ -4,10 +4,10 @@ use super::active_conversation::{EncodedEvent, PendingAppend, access_change_from
 use super::journal_limits::JOURNAL_TIMEOUT;
 use crate::shard_requests::DeferredReply;
 use bytes::Bytes;
-use frontdesk_core::conversation::{Conversation, ConversationSummary, Event, OPENING_MESSAGE_SEQ};
+use frontdesk_conversation::{Conversation, ConversationSummary, Event, OPENING_MESSAGE_SEQ};
+use frontdesk_conversation_proto::{decode_event, encode_event};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::{decode_event, encode_event};
 use frontdesk_store::journal::{
     DedupKey, Journal, JournalError, Record, RecordPage, RecordPageQuery, Snapshot,
 };

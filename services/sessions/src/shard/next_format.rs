@@ -1,10 +1,10 @@
 //! Writes the made-up event of the upgrade test after each message, once its format is active.
 
-use frontdesk_core::conversation::{AppliedCommand, Command, CommandOutcome, Conversation};
+use frontdesk_conversation::{AppliedCommand, Command, CommandOutcome, Conversation};
+use frontdesk_conversation_proto::next_format::made_up_activity;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::next_format::made_up_activity;
 
 pub(super) fn add_made_up_event(
     mut step: AppliedCommand,

@@ -9,14 +9,14 @@ use super::state_push::{CommittedState, StatePush};
 use super::trace_spans;
 use crate::shard_requests::ReadersToDetach;
 use bytes::Bytes;
-use frontdesk_core::commit_log::{CommitKind, LogEntry};
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_conversation::commit_log::{CommitKind, LogEntry};
+use frontdesk_conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_conversation_proto::{OutgoingEventDelivery, encode_delivery_into};
+use frontdesk_conversation_rpc::api::courier::{PushedCommit, PushedEvent};
 use frontdesk_core::ids::{ConversationId, NodeId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::{OutgoingEventDelivery, encode_delivery_into};
 use frontdesk_proto::internal::Delivery;
-use frontdesk_rpc::api::courier::{PushedCommit, PushedEvent};
 use std::sync::Arc;
 use uuid::Uuid;
 

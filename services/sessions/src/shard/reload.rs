@@ -10,7 +10,7 @@ use super::shard_state::Shard;
 use super::state_push::CommittedState;
 use crate::actor_map::ActorState;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
-use frontdesk_core::conversation::CommandOutcome;
+use frontdesk_conversation::CommandOutcome;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;

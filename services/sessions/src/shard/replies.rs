@@ -7,12 +7,11 @@ use super::outgoing_batches::encode_server_frame;
 use super::shard_state::Shard;
 use crate::mailboxes::MailboxRequest as _;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
-use frontdesk_core::conversation::{
-    Command, CommandError, CommandOutcome, Conversation, ConversationPhase,
-};
+use frontdesk_conversation::{Command, CommandOutcome, Conversation, ConversationPhase};
+use frontdesk_conversation_proto::participant_to_proto;
+use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
-use frontdesk_proto::convert::participant_to_proto;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{ReadReceiptPush, TypingPush};
 use frontdesk_rpc::ApiError;

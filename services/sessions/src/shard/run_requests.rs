@@ -10,21 +10,21 @@ use crate::actor_map::ActorState;
 use crate::mailboxes::MailboxRequest as _;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
 use crate::site_rules::SiteRulesReader;
-use frontdesk_core::access::ReadAuthority;
-use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{
-    AppliedCommand, Command, CommandError, CommandOutcome, Conversation, ConversationSummary,
-    EventBody,
+use frontdesk_conversation::access::ReadAuthority;
+use frontdesk_conversation::content::payment_cards::MaskCardNumbers as _;
+use frontdesk_conversation::tickets::ConversationReference;
+use frontdesk_conversation::{
+    AppliedCommand, Command, CommandOutcome, Conversation, ConversationSummary, EventBody,
 };
+use frontdesk_conversation_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest};
+use frontdesk_core::cluster::trace_context::TraceContext;
+use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::payment_cards::MaskCardNumbers as _;
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
 use frontdesk_core::rejection;
 use frontdesk_core::silence::Reachability;
-use frontdesk_core::tickets::ConversationReference;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest};
 use futures::FutureExt as _;
 use std::collections::VecDeque;
 

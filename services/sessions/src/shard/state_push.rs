@@ -16,9 +16,9 @@
 
 use super::active_conversation::EncodedEvent;
 use bytes::Bytes;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation_proto::{ReadAccessChange, encode_pushed_state, encode_pushed_turn};
 use frontdesk_core::principal::Audience;
-use frontdesk_proto::convert::{ReadAccessChange, encode_pushed_state, encode_pushed_turn};
 use frontdesk_proto::v1::TurnState;
 
 /// The state after the last event of a commit.
@@ -77,7 +77,7 @@ impl StatePush {
 mod tests {
     use super::*;
     use crate::testing::SessionsFixture;
-    use frontdesk_core::conversation::{ConversationPhase, Snooze, WakesOn};
+    use frontdesk_conversation::{ConversationPhase, Snooze, WakesOn};
     use frontdesk_core::ids::{Seq, VisitorId};
     use frontdesk_core::principal::Participant;
     use frontdesk_core::time::Millis;

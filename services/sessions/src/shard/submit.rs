@@ -4,8 +4,8 @@ use super::active_conversation::{AppendDraft, PendingAppend};
 use super::append_in_flight::AppendInFlight;
 use super::shard_state::Shard;
 use super::trace_spans::start_commit_spans;
+use frontdesk_conversation_proto::build_turn_state;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_proto::convert::build_turn_state;
 use frontdesk_store::journal::Append;
 use std::sync::Arc;
 

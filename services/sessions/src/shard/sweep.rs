@@ -11,7 +11,7 @@ use super::shard_state::{CursorSaveResult, Shard};
 use super::snapshots::snapshot_save_task;
 use crate::actor_map::ActorState;
 use crate::shard_requests::DeferredReply;
-use frontdesk_core::conversation::{Conversation, ConversationPhase};
+use frontdesk_conversation::{Conversation, ConversationPhase};
 use frontdesk_rpc::ApiError;
 use futures::FutureExt as _;
 use std::time::Duration;

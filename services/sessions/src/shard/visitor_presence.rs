@@ -2,7 +2,7 @@
 //! shard's owner knows. Never reports an absence as longer than it is. Without data about a
 //! visitor, it returns the latest time at which the visitor may have been connected.
 
-use frontdesk_core::conversation::{ConversationSummary, VisitorConnection};
+use frontdesk_conversation::{ConversationSummary, VisitorConnection};
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_core::time::Timestamp;
 use std::collections::{BTreeSet, HashMap, VecDeque};

@@ -2,21 +2,21 @@
 
 use super::{FakeJournal, RecordingBus, RecordingObserver};
 use crate::{SessionsDeps, SessionsService, SessionsSettings};
-use frontdesk_core::access::{ReadAuthority, SystemRight};
-use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::{ReadAuthority, SystemRight};
+use frontdesk_conversation::{
     Command, CommandEnvelope, CommandOutcome, Conversation, ConversationSummary, StartRequest,
 };
+use frontdesk_conversation_proto::decode_event;
+use frontdesk_conversation_rpc::api::command_reply::CommandReplyFuture;
+use frontdesk_conversation_rpc::api::sessions::{
+    ConversationOwner as _, EventPageQuery, GatewayAttachReply, GatewayAttachRequest, Sessions as _,
+};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, NodeId, OfferId, Seq};
 use frontdesk_core::principal::{Origin, Participant, Principal, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_fakes::{TestClock, at_second, start_request, test_principal};
-use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::command_reply::CommandReplyFuture;
-use frontdesk_rpc::api::sessions::{
-    ConversationOwner as _, EventPageQuery, GatewayAttachReply, GatewayAttachRequest, Sessions as _,
-};
 use std::sync::Arc;
 use uuid::Uuid;
 

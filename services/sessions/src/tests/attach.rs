@@ -3,13 +3,13 @@
 use crate::SessionsSettings;
 use crate::testing::*;
 use bytes::Bytes;
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
+use frontdesk_conversation_rpc::api::sessions::{ConversationOwner as _, HintReaders};
 use frontdesk_core::ids::{AgentId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::v1::ServerFrame;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{ConversationOwner as _, HintReaders};
 use futures::FutureExt as _;
 use prost::Message as _;
 

@@ -1,9 +1,9 @@
 //! Tests in a cluster: shards that move, and gateways that leave.
 
 use crate::testing::*;
+use frontdesk_conversation_rpc::api::sessions::ConversationOwner as _;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;
-use frontdesk_rpc::api::sessions::ConversationOwner as _;
 use frontdesk_rpc::{ApiError, ShardHost as _};
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -2,13 +2,13 @@
 //! committed and published together.
 
 use crate::testing::*;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{Command, CommandOutcome};
+use frontdesk_conversation_rpc::api::sessions::Sessions as _;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{Command, CommandOutcome};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::{Origin, Principal};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::Sessions as _;
 use futures::FutureExt as _;
 
 #[tokio::test(start_paused = true)]

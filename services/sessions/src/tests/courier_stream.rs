@@ -2,12 +2,12 @@
 
 use crate::testing::{AppendFault, SessionsFixture, message_command, run_ready_tasks};
 use async_trait::async_trait;
-use frontdesk_core::commit_log::{CommitKind, LogPosition};
-use frontdesk_core::conversation::{Command, ErasedReason};
+use frontdesk_conversation::commit_log::{CommitKind, LogPosition};
+use frontdesk_conversation::{Command, ErasedReason};
+use frontdesk_conversation_rpc::api::courier::{Courier, PushedCommit};
+use frontdesk_conversation_rpc::api::sessions::Sessions as _;
 use frontdesk_core::principal::Origin;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::courier::{Courier, PushedCommit};
-use frontdesk_rpc::api::sessions::Sessions as _;
 use parking_lot::Mutex;
 use std::sync::Arc;
 

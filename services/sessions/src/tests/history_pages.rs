@@ -2,9 +2,11 @@
 
 use crate::first_records::FIRST_RECORDS_LIFETIME;
 use crate::testing::*;
+use frontdesk_conversation_rpc::api::sessions::{
+    ConversationOwner as _, EventPageQuery, Sessions as _,
+};
 use frontdesk_core::ids::Seq;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{ConversationOwner as _, EventPageQuery, Sessions as _};
 
 #[tokio::test(start_paused = true)]
 async fn each_reader_gets_events_without_gaps() {
@@ -39,7 +41,7 @@ async fn history_pages_work_in_both_directions() {
         };
         async { fixture.sessions.read_event_page(query).await.unwrap() }
     };
-    let seqs = |page: frontdesk_rpc::api::sessions::EventPage| {
+    let seqs = |page: frontdesk_conversation_rpc::api::sessions::EventPage| {
         (page.events.iter().map(|e| e.seq.get()).collect::<Vec<_>>(), page.has_more)
     };
     assert_eq!(seqs(page(0, false).await), (vec![1, 2], true));

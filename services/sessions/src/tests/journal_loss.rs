@@ -3,12 +3,14 @@
 use crate::SessionsSettings;
 use crate::first_records::FIRST_RECORDS_LIFETIME;
 use crate::testing::{SessionsFixture, history_query, test_agent, test_visitor};
-use frontdesk_core::conversation::{Command, ErasedReason};
+use frontdesk_conversation::{Command, ErasedReason};
+use frontdesk_conversation_rpc::api::sessions::{
+    ConversationOwner as _, EventPage, EventPageQuery,
+};
 use frontdesk_core::ids::{ConversationId, OfferId, Seq};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{ConversationOwner as _, EventPage, EventPageQuery};
 use std::time::Duration;
 use tokio::time::sleep;
 

@@ -1,10 +1,12 @@
 //! Tests that large attributes do not make answers and notifications grow without a limit.
 
 use crate::testing::{SessionsFixture, conversation_id, start_command, test_visitor};
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{Command, StartRequest};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{Command, StartRequest};
+use frontdesk_conversation_rpc::api::sessions::{
+    ConversationFilter, ConversationPageStart, Sessions as _,
+};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::api::sessions::{ConversationFilter, ConversationPageStart, Sessions as _};
 
 /// With the largest attributes, so many conversations take more than `MAX_LIST_BYTES`.
 const CONVERSATION_COUNT: usize = 100;

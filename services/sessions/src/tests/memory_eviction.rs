@@ -3,11 +3,11 @@
 
 use crate::SessionsSettings;
 use crate::testing::*;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation_rpc::api::sessions::{ConversationFilter, Sessions as _};
 use frontdesk_core::ids::{AgentId, Seq};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{ConversationFilter, Sessions as _};
 use frontdesk_store::journal::Snapshot;
 use std::time::Duration;
 

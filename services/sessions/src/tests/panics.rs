@@ -3,12 +3,12 @@
 use crate::testing::{
     SessionsFixture, conversation_id, gateway_id, message_command, run_ready_tasks, test_agent,
 };
+use frontdesk_conversation::engine_config::EngineConfig;
+use frontdesk_conversation_rpc::api::sites::SiteDirectory;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_runtime::changes::{ChangeFeed, ChangedSites, HasChangeFeed};
 use std::sync::Arc;
 use std::time::Duration;

@@ -4,14 +4,14 @@
 
 use crate::SessionsSettings;
 use crate::testing::*;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{Command, CommandOutcome};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{Command, CommandOutcome};
+use frontdesk_conversation_rpc::api::command_reply::CommandReplyFuture;
+use frontdesk_conversation_rpc::api::sessions::Sessions as _;
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, Seq};
 use frontdesk_core::principal::{Origin, Participant, Principal};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::command_reply::CommandReplyFuture;
-use frontdesk_rpc::api::sessions::Sessions as _;
 use proptest::prelude::*;
 use std::collections::HashMap;
 use std::time::Duration;

@@ -1,13 +1,13 @@
 //! Tests of refused appends: answers stay correct, and retries never store a message twice.
 
 use crate::testing::*;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{Activity, Command, CommandOutcome, ConversationPhase};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{Activity, Command, CommandOutcome, ConversationPhase};
+use frontdesk_conversation_proto::{decode_event, encode_event};
+use frontdesk_conversation_rpc::api::sessions::Sessions as _;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Origin;
-use frontdesk_proto::convert::{decode_event, encode_event};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::Sessions as _;
 use frontdesk_store::journal::Record;
 use std::time::Duration;
 use tokio::time::Instant;

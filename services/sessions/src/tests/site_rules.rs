@@ -2,14 +2,14 @@
 
 use crate::testing::*;
 use async_trait::async_trait;
-use frontdesk_core::conversation::Command;
-use frontdesk_core::engine_config::EngineConfig;
+use frontdesk_conversation::Command;
+use frontdesk_conversation::automation::rules::{Rule, RuleAction, RuleTrigger, SiteRules};
+use frontdesk_conversation::engine_config::EngineConfig;
+use frontdesk_conversation::queue_config::QueueConfig;
+use frontdesk_conversation_rpc::api::sites::SiteDirectory;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_core::queue_config::QueueConfig;
-use frontdesk_core::rules::{Rule, RuleAction, RuleTrigger, SiteRules};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_runtime::changes::{
     Change, ChangeFeed, ChangeTopic, ChangeVersion, ChangedSites, HasChangeFeed,
 };

@@ -7,21 +7,21 @@ use crate::testing::{
 };
 use crate::{SessionsDeps, SessionsService, SessionsSettings};
 use frontdesk_bus::{Bus as _, LocalBus, Subscription, SubscriptionItem};
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::erasure::PendingErasure;
+use frontdesk_conversation::{
     Command, CommandEnvelope, CommandOutcome, ConversationSummary, ErasedReason,
 };
-use frontdesk_core::erasure::PendingErasure;
+use frontdesk_conversation_rpc::api::command_reply::CommandReplyFuture;
+use frontdesk_conversation_rpc::api::sessions::{
+    ConversationFilter, ConversationOwner as _, GatewayAttachRequest, Sessions as _,
+};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::{Audience, Origin, Principal};
 use frontdesk_proto::internal::DeliveryBatch;
 use frontdesk_proto::internal::delivery::Kind;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::command_reply::CommandReplyFuture;
-use frontdesk_rpc::api::sessions::{
-    ConversationFilter, ConversationOwner as _, GatewayAttachRequest, Sessions as _,
-};
 use frontdesk_runtime::clock::SystemClock;
 use frontdesk_store::conformance::all_records_query;
 use frontdesk_store::journal::Journal as _;

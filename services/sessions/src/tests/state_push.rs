@@ -1,11 +1,11 @@
 //! Tests of the state that readers get with their events.
 
 use crate::testing::*;
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
+use frontdesk_conversation_rpc::api::sessions::ConversationOwner as _;
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::internal::EventDelivery;
 use frontdesk_proto::v1::{ConversationPhase, ConversationState, EventPush, Turn};
-use frontdesk_rpc::api::sessions::ConversationOwner as _;
 use prost::Message as _;
 
 fn decode_push(encoded_state: &[u8]) -> EventPush {

@@ -3,12 +3,12 @@
 use crate::testing::{
     AppendFault, SessionsFixture, message_command, run_ready_tasks, test_visitor,
 };
+use frontdesk_conversation::{CommandEnvelope, CommandOutcome};
+use frontdesk_conversation_rpc::api::sessions::ConversationOwner as _;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{CommandEnvelope, CommandOutcome};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Origin;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::ConversationOwner as _;
 use frontdesk_telemetry::traces::{
     EndedSpan, TraceScope, TracedRole, capture_spans, run_sync_in_trace_scope,
 };

@@ -1,12 +1,14 @@
 //! Tests of the visitors' connection state, and of commands that depend on it.
 
 use crate::testing::*;
-use frontdesk_core::conversation::{Command, ConversationPhase, VisitorConnection};
+use frontdesk_conversation::{Command, ConversationPhase, VisitorConnection};
+use frontdesk_conversation_rpc::api::sessions::{
+    ConversationOwner as _, GatewayAttachRequest, Sessions as _,
+};
 use frontdesk_core::ids::{ConversationId, NodeId, Seq};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{ConversationOwner as _, GatewayAttachRequest, Sessions as _};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::sleep;

@@ -1,5 +1,5 @@
 // Finds web addresses in plain text, so that pages can link them without treating user text as
-// HTML. `services/lib/core/src/messages/bare_links.rs` does the same for emails.
+// HTML. `services/lib/conversation/src/content/messages/bare_links.rs` does the same for emails.
 
 import { LinkifyIt, REBuilder } from "linkify-it";
 import { parseWebAddress } from "./links";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import cases from "../../../lib/core/src/messages/bare_links.json";
+import cases from "../../../lib/conversation/src/content/messages/bare_links.json";
 import { splitTextAtLinks } from "./link-finder";
 import { parseWebAddress } from "./links";
 

@@ -1,6 +1,6 @@
 // Escapes the signs that belong to a figure, a path or an address, which Markdown would take for
 // formatting, and switches off the syntax that a message cannot show. `literal_signs.rs` and
-// `unused_syntax.rs` in `services/lib/core/src/messages` have the same rules, and explain them. Pure.
+// `unused_syntax.rs` in `services/lib/conversation/src/content/messages` have the same rules, and explain them. Pure.
 
 const ITEM_NUMBER = /^\s*((?:[>+*-][ \t>+*-]*)?\d{1,9})(?=[.)](?:\s|$))/;
 const ITEM_MARKS = /([ >]*)(?:(\d{1,9})[.)](?=\s|$)|[-+*](?= ))/gy;

@@ -1,5 +1,5 @@
 // Reads the Markdown of a message into the tokens that it can show, all of whose links are safe.
-// Everything else stays as it was typed. `services/lib/core/src/messages/markdown.rs` does the same.
+// Everything else stays as it was typed. `services/lib/conversation/src/content/messages/markdown.rs` does the same.
 
 import { Lexer, type MarkedToken, type Token } from "marked";
 import { parseWebAddress } from "./links";

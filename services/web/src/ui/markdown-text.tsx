@@ -1,5 +1,5 @@
 // Shows a message: a visitor's as plain text, all others as Markdown. Elements come only from the
-// tokens below, never from HTML. `services/lib/core/src/messages/markdown.rs` has the same subset.
+// tokens below, never from HTML. `services/lib/conversation/src/content/messages/markdown.rs` has the same subset.
 
 import type { Participant } from "@frontdesk/client";
 import type { MarkedToken, Token } from "marked";

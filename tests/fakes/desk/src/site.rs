@@ -1,12 +1,12 @@
 //! Builds a site for a test: its configuration, queues and accounts.
 
+use frontdesk_conversation::queue_config::QueueConfig;
 use frontdesk_core::ids::AgentId;
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
 use frontdesk_fakes::test_agent_id;
 use frontdesk_fakes::{agent_id, demo_site, queue_id};
+use frontdesk_presence_core::AgentProfile;
 
 pub const SITE_KEY: &str = "pk_0123456789abcdef01234567";
 /// The address of the account `test_agent_id()`.

@@ -2,8 +2,8 @@
 
 use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::presence::{AgentView, PresenceAction, PresenceRejection, PresenceReply};
 use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::{AgentView, PresenceAction, PresenceRejection, PresenceReply};
 use frontdesk_rpc::api::presence::{Presence, PresenceChange};
 use frontdesk_rpc::{ApiError, RemotePresence};
 use std::sync::Arc;

@@ -4,11 +4,11 @@
 use super::client_records::{ClientRecords, ReceivedEvent};
 use super::simulated_journal::{AppliedAppend, MAX_PENDING_APPENDS};
 use super::simulation_run::ClusterSimulationResult;
+use frontdesk_conversation::{Conversation, Event, EventBody, QueuedReason, WakeReason};
+use frontdesk_conversation_proto::decode_event;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{Conversation, Event, EventBody, QueuedReason, WakeReason};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_proto::convert::decode_event;
 use frontdesk_store::conformance::JournalModel;
 use frontdesk_store::journal::Record;
 use std::collections::{BTreeMap, HashSet};

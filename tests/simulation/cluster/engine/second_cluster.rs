@@ -9,11 +9,11 @@ use super::simulated_network::{INTERNAL_PORT, internal_channels, serve_routes};
 use super::simulated_processes::{build_router, internal_address};
 use crate::simulated_time_and_randomness::{elapsed_ms, set_elapsed_ms, simulate_on_this_thread};
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::presence::{NodeRole, PresenceAction, build_node_id};
 use frontdesk_desk_rpc::courier::CourierCalls;
 use frontdesk_presence::{
     FounderSettings, GrpcRaftTransport, MemoryDisk, PresenceService, PresenceSettings, VoterDisk,
 };
+use frontdesk_presence_core::{NodeRole, PresenceAction, build_node_id};
 use frontdesk_rpc::{ClusterClient, ClusterSettings, LocalRoles};
 use frontdesk_runtime::clock::SystemClock;
 use frontdesk_store::conformance::sample_data::single_record_append;

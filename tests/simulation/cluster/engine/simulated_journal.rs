@@ -6,11 +6,11 @@ use super::simulation_plan::SimulatedBug;
 use crate::journal_lists::list_summaries;
 use crate::simulated_time_and_randomness::elapsed_ms;
 use async_trait::async_trait;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::commit_log::{LogPage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{LogPage, LogPosition};
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, PresenceGroupId, Seq};
-use frontdesk_core::presence::StoredOwner;
+use frontdesk_presence_core::StoredOwner;
 use frontdesk_store::conformance::JournalModel;
 use frontdesk_store::journal::{
     Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError, ReadCursors,

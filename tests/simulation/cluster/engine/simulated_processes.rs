@@ -11,8 +11,9 @@ use super::unreliable_pushes::UnreliablePushes;
 use async_trait::async_trait;
 use axum::Router;
 use frontdesk_bus::FallbackBus;
+use frontdesk_conversation_rpc::RemoteConversationObserver;
+use frontdesk_conversation_rpc::api::routing::ConversationObserver;
 use frontdesk_core::ids::{AttachmentId, NodeId, SiteId};
-use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_desk_fakes::FakeDesk;
 use frontdesk_desk_rpc::courier::CourierCalls;
 use frontdesk_gateway::{AttachmentBlobs, FileChunks, Gateway, GatewaySettings, TokenKey};
@@ -20,12 +21,9 @@ use frontdesk_presence::{
     FounderSettings, GrpcRaftTransport, MemoryDisk, PresenceGroup, PresenceService,
     PresenceSettings, VoterDisk,
 };
+use frontdesk_presence_core::{NodeRole, build_node_id};
 use frontdesk_rpc::api::process::ProcessCalls;
-use frontdesk_rpc::api::routing::ConversationObserver;
-use frontdesk_rpc::{
-    ApiError, ClusterClient, ClusterSettings, LocalRoles, RemoteConversationObserver,
-    RemotePresence,
-};
+use frontdesk_rpc::{ApiError, ClusterClient, ClusterSettings, LocalRoles, RemotePresence};
 use frontdesk_runtime::clock::SystemClock;
 use frontdesk_wiring::Wiring;
 use futures::FutureExt as _;

@@ -4,12 +4,12 @@
 use super::simulated_journal::SimulatedJournal;
 use super::simulation_plan::FAULTS_END_MS;
 use crate::simulated_time_and_randomness::{elapsed_ms, simulated_unix_ms};
-use frontdesk_core::conversation::{Command, CommandEnvelope, SnoozeRequest, WakesOn};
+use frontdesk_conversation::{Command, CommandEnvelope, SnoozeRequest, WakesOn};
+use frontdesk_conversation_rpc::api::routing::Routing;
+use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_fakes::test_principal;
-use frontdesk_rpc::api::routing::Routing;
-use frontdesk_rpc::api::sessions::Sessions;
 use rand::RngExt as _;
 use std::sync::Arc;
 use std::time::Duration;

@@ -15,9 +15,9 @@ use super::simulation_plan::{
     SESSIONS_PROCESSES, SIMULATION_END_MS, SimulatedFault, SimulationPlan, VOTER_PROCESSES,
 };
 use crate::simulated_time_and_randomness;
-use frontdesk_core::presence::ReservationState;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_presence::MemoryDisk;
+use frontdesk_presence_core::ReservationState;
 use parking_lot::Mutex;
 use rand::SeedableRng as _;
 use rand::rngs::SmallRng;

@@ -2,9 +2,10 @@
 //! between these processes work.
 
 use async_trait::async_trait;
-use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_rpc::api::routing::ConversationObserver;
-use frontdesk_rpc::{ApiError, RemoteConversationObserver};
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation_rpc::RemoteConversationObserver;
+use frontdesk_conversation_rpc::api::routing::ConversationObserver;
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;

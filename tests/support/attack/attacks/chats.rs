@@ -4,7 +4,7 @@ use crate::attack::clients::Rejection;
 use crate::attack::suite::{Attacker, Pace, TRUSTED_PROXY};
 use crate::test_connection::new_message;
 use frontdesk_client::TypedRequest as _;
-use frontdesk_core::conversation::MAX_TEXT_BYTES;
+use frontdesk_conversation::MAX_TEXT_BYTES;
 use frontdesk_proto::v1::{ListConversations, ReopenConversation, ResolveConversation};
 use futures::future::{join_all, try_join_all};
 use serde_json::json;

@@ -5,7 +5,7 @@ use crate::attack::clients::{Rejection, grpc_message};
 use crate::attack::suite::{Attacker, Pace};
 use crate::push_counter::PushCounter;
 use bytes::Bytes;
-use frontdesk_core::conversation::MAX_TEXT_BYTES;
+use frontdesk_conversation::MAX_TEXT_BYTES;
 use frontdesk_proto::v1::CreateNoteRequest;
 use prost::Message as _;
 use serde_json::json;

@@ -6,7 +6,7 @@ use super::{AttackPlan, cpu_cores};
 use crate::attack::clients::{LiveConnection, NetworkClient, Rejection, new_chat_request};
 use crate::test_connection::new_message;
 use frontdesk_client::Transport;
-use frontdesk_core::conversation::MAX_TEXT_BYTES;
+use frontdesk_conversation::MAX_TEXT_BYTES;
 use frontdesk_proto::v1::{Cursor, StartConversation};
 use futures::future::LocalBoxFuture;
 use futures::stream::{self, StreamExt as _};

@@ -2,7 +2,7 @@
 
 use crate::attack::clients::NetworkClient;
 use crate::gateway::TestGateway;
-use frontdesk_core::queue_routes::MAX_ROUTES;
+use frontdesk_conversation::automation::queue_routes::MAX_ROUTES;
 use frontdesk_proto::v1::{ApplyConfigurationRequest, SignInRequest};
 use serde_json::json;
 use std::net::{Ipv4Addr, SocketAddr};

@@ -3,7 +3,7 @@
 
 use crate::matcher::classifier::{Classifier, FeatureVector, softmax};
 use crate::matcher::letters::Vocabulary;
-use frontdesk_core::text::split_folded_words;
+use frontdesk_conversation::content::text::split_folded_words;
 use frontdesk_desk_core::assistant::{MessageClass, has_negation, is_topic_word};
 use std::collections::{HashMap, HashSet};
 

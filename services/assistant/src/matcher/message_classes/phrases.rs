@@ -7,7 +7,7 @@
 //! | `_` | up to three words, or none. It must not begin a phrase |
 //! | `100` | any number that looks like a large quantity |
 
-use frontdesk_core::text::split_folded_words;
+use frontdesk_conversation::content::text::split_folded_words;
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 

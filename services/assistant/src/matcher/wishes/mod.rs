@@ -14,7 +14,7 @@ mod tests;
 use super::classifier::{FeatureVector, normalize};
 use super::letters::Vocabulary;
 use super::meanings::Embedding;
-use frontdesk_core::text::split_folded_words;
+use frontdesk_conversation::content::text::split_folded_words;
 use frontdesk_desk_core::assistant::is_topic_word;
 use std::collections::{HashMap, HashSet};
 

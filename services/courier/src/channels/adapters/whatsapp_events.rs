@@ -6,7 +6,7 @@ use crate::channels::{
     ChannelItem, IncomingMessage, PlatformFile, ReceiptState, ReceiptTarget, json_text,
     unsupported_text,
 };
-use frontdesk_core::conversation::{MessageReferral, ReferralSource};
+use frontdesk_conversation::{MessageReferral, ReferralSource};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::channels::OptChoice;
 use serde_json::Value;

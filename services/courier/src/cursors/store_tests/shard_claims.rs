@@ -3,8 +3,8 @@
 use super::fixture::{CursorTable, due_cursor, finished_cursor, time};
 use crate::cursors::positions::{ClaimError, ShardClaim, ShardEpochs, ShardGroup, StreamPosition};
 use crate::store::{CourierStore, CourierTestStore};
+use frontdesk_conversation::commit_log::{LogMark, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{LogMark, LogPosition};
 use frontdesk_core::ids::Epoch;
 use frontdesk_desk_store::desk::Row;
 use frontdesk_desk_store::sql;

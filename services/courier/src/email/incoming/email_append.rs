@@ -9,20 +9,20 @@ use crate::conversations::{Arrival, visitor_origin};
 use crate::email::EMAIL_CHANNEL;
 use crate::email::text_language::detect_language;
 use crate::files::{FileIntake, FileNeed, NewFile, StoredFiles, store_file};
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::content::payment_cards::mask_card_numbers;
+use frontdesk_conversation::{
     Command, ContactDetails, ConversationSummary, EmailFacts, MAX_TEXT_BYTES,
     MAX_UNANSWERED_MESSAGES, MessageOmission, MessageOrigin, ReceivedMessage, StartRequest,
 };
+use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::{AttachmentId, ConversationId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
-use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::site::AttachmentRecord;
 use frontdesk_desk_rpc::incoming_email::EmailReceipt;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::ConversationFilter;
 use std::sync::Arc;
 
 /// Mail servers give up after five days, so an older email comes from an archive.

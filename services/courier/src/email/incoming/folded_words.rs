@@ -6,12 +6,12 @@ use super::receiver_state::EmailReceiver;
 use super::signatures::{list_typed_lines, split_off_signature};
 use crate::email::outgoing::framing_words;
 use crate::quoted_text::typed_lines;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::content::messages::markdown_to_text;
+use frontdesk_conversation::{
     ConversationSummary, CustomerState, EventBody, MAX_TEXT_BYTES, ReceivedMessage,
 };
 use frontdesk_core::ids::Seq;
-use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::principal::Participant;
 use frontdesk_rpc::ApiError;
 

@@ -4,7 +4,7 @@
 use super::personal_email::PersonalEmail;
 use super::receiver_state::EmailReceiver;
 use crate::conversations::submit_unless_erased;
-use frontdesk_core::conversation::{Command, LinkKind, OPENING_MESSAGE_SEQ};
+use frontdesk_conversation::{Command, LinkKind, OPENING_MESSAGE_SEQ};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_rpc::ApiError;
 

@@ -7,7 +7,7 @@ use super::receiver_state::EmailReceiver;
 use crate::email::outgoing::EmailKey;
 use crate::email::received::store::IncomingEmailRecord;
 use crate::{COURIER_SCHEMAS, CourierContext, CourierDeps, CourierSettings};
-use frontdesk_core::conversation::{Command, ErasedReason};
+use frontdesk_conversation::{Command, ErasedReason};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_core::principal::{Origin, UserRole};

@@ -7,8 +7,8 @@ use super::receiver_state::EmailReceiver;
 use super::thread_search::FoundThread;
 use crate::conversations::submit_unless_erased;
 use crate::email::received::store::IncomingEmailRecord;
-use frontdesk_core::conversation::LinkKind::{ContinuedFrom, ContinuedIn};
-use frontdesk_core::conversation::{ConversationSummary, SenderCheck};
+use frontdesk_conversation::LinkKind::{ContinuedFrom, ContinuedIn};
+use frontdesk_conversation::{ConversationSummary, SenderCheck};
 use frontdesk_core::ids::{ClientMsgId, ConversationId};
 use frontdesk_rpc::ApiError;
 

@@ -49,7 +49,7 @@ use crate::email::mailboxes::round_trip::RoundTrip;
 use crate::files::FileNeed;
 use crate::follow::CourierJob;
 use crate::{CourierContext, CourierSettings, CourierStartError};
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::email::mailbox::MailboxConnection;

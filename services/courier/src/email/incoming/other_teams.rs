@@ -19,11 +19,11 @@ use super::receiver_state::EmailReceiver;
 use crate::conversations::{hashed_message_id, submit_unless_erased, visitor_origin};
 use crate::email::received::store::IncomingEmailRecord;
 use crate::event_pages::read_events_before;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::{
     Command, ConversationSummary, Event, EventBody, LinkKind, LinkedOpening, OPENING_MESSAGE_SEQ,
     Outcome,
 };
-use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq, VisitorId};
 use frontdesk_core::principal::Participant;
 use frontdesk_core::visitor_ids::derive_visitor_id;

@@ -20,7 +20,7 @@ use crate::email::outgoing::EmailKey;
 use crate::email::received::store::IncomingEmailRecord;
 use crate::email::status::{EmailProblem, EmailStatus};
 use crate::files::FileNeed;
-use frontdesk_core::conversation::{ConversationSummary, SenderCheck};
+use frontdesk_conversation::{ConversationSummary, SenderCheck};
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::{BlockReach, WriteAttempt};
 use frontdesk_core::limits::{LimitScope, Requester, Resource};

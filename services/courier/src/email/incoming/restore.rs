@@ -8,11 +8,11 @@ use super::parsing::trusted_server::TrustedServer;
 use super::receiver_state::EmailReceiver;
 use crate::conversations::hash_fields;
 use crate::files::FileNeed;
-use frontdesk_core::conversation::MessageOmission;
-use frontdesk_core::conversation::SenderCheck;
+use frontdesk_conversation::MessageOmission;
+use frontdesk_conversation::SenderCheck;
+use frontdesk_conversation_proto::verification_to_proto;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
-use frontdesk_proto::convert::verification_to_proto;
 use frontdesk_proto::v1::KeptOutEmail;
 use frontdesk_rpc::ApiError;
 

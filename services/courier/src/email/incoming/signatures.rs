@@ -4,7 +4,7 @@
 //! A signature is a business card: names, numbers and addresses, but no sentence. In doubt a line
 //! counts as typed, so that "P.S. Call me" still reaches a person.
 
-use frontdesk_core::conversation::{is_closing_line, is_rating_or_thanks};
+use frontdesk_conversation::{is_closing_line, is_rating_or_thanks};
 
 /// With empty lines.
 const MAX_LINES_ABOVE_SIGNATURE: usize = 8;

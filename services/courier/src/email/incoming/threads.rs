@@ -33,7 +33,7 @@
 //! Any other email starts a new conversation without a link. The staff sees linked conversations as
 //! one thread, so a forger could otherwise put "Send it to my new address" between Ada's own emails.
 
-use frontdesk_core::conversation::{ConversationSummary, MAX_UNANSWERED_MESSAGES, SenderCheck};
+use frontdesk_conversation::{ConversationSummary, MAX_UNANSWERED_MESSAGES, SenderCheck};
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_core::visitor_ids::derive_visitor_id;

@@ -6,7 +6,7 @@ use super::parsing::parsed_email::ParsedEmail;
 use super::receiver_state::EmailReceiver;
 use super::thread_search::FoundThread;
 use crate::event_pages::read_events_before;
-use frontdesk_core::conversation::{EventBody, Outcome, SenderCheck};
+use frontdesk_conversation::{EventBody, Outcome, SenderCheck};
 use frontdesk_core::ids::Seq;
 use frontdesk_rpc::ApiError;
 

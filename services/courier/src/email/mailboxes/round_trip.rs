@@ -4,7 +4,7 @@
 use crate::CourierContext;
 use crate::conversations::hashed_message_id;
 use crate::email::received::store::IncomingEmailRecord;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
 use frontdesk_desk_rpc::api_keys::encode_hex;
 use frontdesk_rpc::ApiError;

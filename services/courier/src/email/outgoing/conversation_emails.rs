@@ -18,16 +18,16 @@ use crate::email::status::{EmailKind, EmailProblem};
 use crate::email::text_language::detect_language;
 use crate::event_pages::read_events_before;
 use crate::files::read_file;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::automation::rules::fill_in_name;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::content::messages::escape_markdown;
+use frontdesk_conversation::opening_hours::{NamedTimeZone, fill_in_opening_hours};
+use frontdesk_conversation::{
     ActionLinkTexts, ConversationSummary, Disclosure, EmailFacts, Event, EventBody,
     SUBJECT_ATTRIBUTE,
 };
-use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
-use frontdesk_core::messages::escape_markdown;
-use frontdesk_core::opening_hours::{NamedTimeZone, fill_in_opening_hours};
 use frontdesk_core::principal::ParticipantKind;
-use frontdesk_core::rules::fill_in_name;
 use frontdesk_desk_core::email::EmailClass;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::checked_attachments::is_file_withheld;

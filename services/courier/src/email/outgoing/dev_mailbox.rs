@@ -2,7 +2,7 @@
 //! emails of a customer who answers them.
 
 use super::mime::{AnswerParts, ComposedEmail, OutgoingAuthor, reply_subject};
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::SiteConfig;

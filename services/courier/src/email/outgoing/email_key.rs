@@ -3,7 +3,7 @@
 
 use crate::email::status::EmailKind;
 use crate::store::CourierStore;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_desk_core::email::EmailAddressHash;
 use frontdesk_desk_rpc::link_secret::LINK_SECRET_PREFIX;

@@ -5,16 +5,16 @@ use crate::CourierContext;
 use crate::email::sanitiser::build_sanitiser;
 use crate::event_pages::read_events;
 use crate::files::read_file;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::content::messages::markdown_to_html;
+use frontdesk_conversation::opening_hours::NamedTimeZone;
+use frontdesk_conversation::{
     Attachment, ConversationSummary, Event, EventBody, LinkKind, MessageOmission, quote_for_forward,
 };
+use frontdesk_conversation_rpc::api::sessions::EventPageQuery;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::messages::markdown_to_html;
-use frontdesk_core::opening_hours::NamedTimeZone;
 use frontdesk_desk_rpc::checked_attachments::is_file_withheld;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::EventPageQuery;
 use frontdesk_runtime::tasks::spawn_blocking;
 use std::borrow::Cow;
 use std::collections::BTreeMap;

@@ -4,7 +4,7 @@
 use super::survey::SurveyScale;
 use super::texts::{EmailTexts, fill_in_site, texts_for_language};
 use crate::email::text_language::list_own_languages;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_desk_core::site::SiteConfig;
 
 /// The words around the messages in the emails of this conversation.

@@ -3,8 +3,8 @@
 
 use super::layout::ShownMessage;
 use super::texts::EmailTexts;
+use frontdesk_conversation::opening_hours::{NamedTimeZone, format_for_reader};
 use frontdesk_core::health_kind::HealthKind;
-use frontdesk_core::opening_hours::{NamedTimeZone, format_for_reader};
 use frontdesk_desk_core::health::{HealthEntry, HealthSubject};
 use std::collections::BTreeMap;
 

@@ -5,7 +5,7 @@ use super::forwarded_html::{ForwardedHtml, forward_to_html};
 use super::quotation::EmailQuotation;
 use super::survey::SurveyScale;
 use super::texts::EmailTexts;
-use frontdesk_core::messages::{
+use frontdesk_conversation::content::messages::{
     markdown_to_html, markdown_to_text, prefix_later_lines, to_one_line,
 };
 use frontdesk_desk_core::site::SiteConfig;

@@ -14,9 +14,9 @@ use super::texts::EmailTexts;
 use crate::CourierContext;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::EmailProblem;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::addresses::SenderCheck;
-use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::problem;
@@ -453,8 +453,8 @@ pub(super) fn count_email(kind: &'static str, state: &'static str) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use frontdesk_conversation::Command;
     use frontdesk_core::addresses::CustomerAddress;
-    use frontdesk_core::conversation::Command;
     use frontdesk_core::principal::{Origin, UserRole};
     use frontdesk_desk_fakes::FakeRoles;
     use frontdesk_fakes::{TestClock, at_second, conversation_id, start_request, test_principal};

@@ -1,8 +1,8 @@
 //! Builds the MIME message of an email. No text from outside can add a header or a recipient.
 
 use crate::email::is_usable_message_id;
-use frontdesk_core::conversation::Attachment;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::Attachment;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::shortened::Shortened;
 use lettre::address::Envelope;
 use lettre::message::header::{Cc, ContentType, HeaderName, HeaderValue};

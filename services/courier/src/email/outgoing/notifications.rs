@@ -9,9 +9,9 @@ use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
     WorkPlace,
 };
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{AgentId, Seq};
 use frontdesk_core::time::{Millis, Timestamp};

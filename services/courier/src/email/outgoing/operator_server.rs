@@ -2,7 +2,7 @@
 //! the operator's server has come from: `From`, `Reply-To` and the sender's name.
 
 use super::mime::ComposedEmail;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_core::site::domain_grants::DomainGrant;
 

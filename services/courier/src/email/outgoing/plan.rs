@@ -4,11 +4,11 @@
 use super::survey::asked_scale;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, EmailState, EmailStatus, finished_email};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::{
     ContactStatus, ConversationSummary, Disclosure, Event, EventBody, MAX_COPIES,
     OPENING_MESSAGE_SEQ, QuestionPart, Recipients, UNDO_TIME, is_messenger,
 };
-use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::time::{Millis, Timestamp};

@@ -2,14 +2,14 @@
 
 use super::plan::{PlannedEmail, email_retry_delay, plan_emails};
 use crate::email::status::{EmailKind, EmailProblem, EmailState};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::automation::rules::{QuestionKind, RuleAction, RuleTrigger};
+use frontdesk_conversation::{
     AskedQuestion, Command, Conversation, ConversationSummary, Event, EventBody, FiredRule,
     MessageDelivery, Outcome, QuestionPart, Recipients, StartRequest,
 };
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::ParticipantKind::{self, Agent, Bot, System, Visitor};
 use frontdesk_core::principal::{Origin, Participant, UserRole};
-use frontdesk_core::rules::{QuestionKind, RuleAction, RuleTrigger};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::email::transcript::decide_transcript_request;
 use frontdesk_desk_core::email::{EmailClass, EmailLimitScope, EmailSettings};

@@ -9,12 +9,10 @@
 use super::texts::EmailTexts;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, finished_email};
-use frontdesk_core::conversation::{
-    ConversationSummary, Disclosure, Event, EventBody, is_messenger,
-};
-use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::messages::{prefix_later_lines, to_one_line};
-use frontdesk_core::opening_hours::{NamedTimeZone, format_for_reader};
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::content::messages::{prefix_later_lines, to_one_line};
+use frontdesk_conversation::opening_hours::{NamedTimeZone, format_for_reader};
+use frontdesk_conversation::{ConversationSummary, Disclosure, Event, EventBody, is_messenger};
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::shortened::Shortened;
 use maud::{Html, html};

@@ -1,7 +1,7 @@
 //! Chooses the address at which a customer answers. Real replies and test emails share this code.
 
 use super::mailer::EmailDraft;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::QueueId;
 use frontdesk_desk_core::site::SiteConfig;
 

@@ -1,7 +1,7 @@
 //! Gives each SMTP server of a site its own connections. An email must never wait for a server
 //! that it does not use.
 
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::email::mailbox::MailboxConnection;
 use parking_lot::Mutex;

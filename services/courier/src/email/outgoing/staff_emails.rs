@@ -17,7 +17,7 @@ use super::mime::OutgoingAuthor;
 use super::texts::{fill_in_site, texts_for_language};
 use crate::conversations::hash_fields;
 use crate::email::mailboxes::round_trip::RoundTrip;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::email::EmailClass;

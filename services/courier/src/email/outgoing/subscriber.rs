@@ -17,8 +17,8 @@ use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
     WorkPlace,
 };
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{
     ConversationSummary, Event, EventBody, Exchange, SENDING_PATIENCE, is_messenger,
 };
 use frontdesk_core::ids::Seq;

@@ -5,7 +5,7 @@ use super::mailer::{EmailTransport, Mailer};
 use super::subscriber::EmailSubscriber;
 use crate::email::incoming::link_tests::build_context;
 use crate::follow::{BatchOutcome, EventBatch, NextCall, Subscriber as _};
-use frontdesk_core::conversation::{Command, ContactDetails};
+use frontdesk_conversation::{Command, ContactDetails};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_desk_fakes::TestSite;
 use frontdesk_fakes::{TestClock, at_minute, new_message, test_agent_id, test_principal};

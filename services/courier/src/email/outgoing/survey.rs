@@ -2,8 +2,8 @@
 //! servers open links to scan them.
 
 use super::texts::EmailTexts;
-use frontdesk_core::conversation::Event;
-use frontdesk_core::rules::{QuestionKind, RuleAction, RuleTrigger, SiteRules};
+use frontdesk_conversation::Event;
+use frontdesk_conversation::automation::rules::{QuestionKind, RuleAction, RuleTrigger, SiteRules};
 use maud::{Html, html};
 use std::ops::RangeInclusive;
 

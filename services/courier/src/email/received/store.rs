@@ -4,7 +4,7 @@
 //! erasure, because an email that is read again would otherwise bring the erased words back.
 
 use crate::store::CourierStore;
-use frontdesk_core::conversation::MAX_UNANSWERED_MESSAGES;
+use frontdesk_conversation::MAX_UNANSWERED_MESSAGES;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::email::incoming::{EMAIL_MEMORY, MailboxCursor};

@@ -2,10 +2,10 @@
 
 use super::fixture::{FIRST_TEXT, Fixture, list_seqs};
 use super::recorder::{MAX_CONCURRENCY, Recorder};
-use frontdesk_core::conversation::{Command, ErasedReason};
+use frontdesk_conversation::{Command, ErasedReason};
+use frontdesk_conversation_rpc::api::courier::PushedCommit;
 use frontdesk_core::principal::Audience;
 use frontdesk_fakes::new_message;
-use frontdesk_rpc::api::courier::PushedCommit;
 
 const ERASE: Command = Command::Erase { reason: ErasedReason::Request };
 const SECRET: &str = "My password is swordfish";

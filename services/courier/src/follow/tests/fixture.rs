@@ -10,9 +10,11 @@ use crate::email::incoming::link_tests::build_context;
 use crate::follow::{CourierJob, Follower, Subscriber};
 use crate::store::CourierStore;
 use async_trait::async_trait;
+use frontdesk_conversation::commit_log::{CommitKind, LogEntry};
+use frontdesk_conversation::{Command, Event, StartRequest};
+use frontdesk_conversation_proto::encode_event;
+use frontdesk_conversation_rpc::api::courier::{Courier as _, PushedCommit, PushedEvent};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{CommitKind, LogEntry};
-use frontdesk_core::conversation::{Command, Event, StartRequest};
 use frontdesk_core::ids::{ConversationId, Epoch, Seq, SiteId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -22,8 +24,6 @@ use frontdesk_fakes::{
     Fault, TestClock, at_second, conversation_id, demo_site, new_message, start_request,
     test_principal,
 };
-use frontdesk_proto::convert::encode_event;
-use frontdesk_rpc::api::courier::{Courier as _, PushedCommit, PushedEvent};
 use frontdesk_rpc::{ApiError, ShardHost as _, ShardOwnership};
 use frontdesk_runtime::changes::ChangeTopic;
 use parking_lot::Mutex;

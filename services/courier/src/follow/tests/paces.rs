@@ -3,8 +3,8 @@
 use super::fixture::{DELAY_SECS, Fixture, list_seqs};
 use super::recorder::Recorder;
 use crate::follow::{BatchOutcome, Pace};
-use frontdesk_core::commit_log::LogEntry;
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
+use frontdesk_conversation::commit_log::LogEntry;
 use frontdesk_fakes::{new_message, start_request};
 use std::sync::Arc;
 

@@ -3,7 +3,7 @@
 use super::fixture::{Fixture, list_seqs};
 use super::recorder::{Recorder, prompt_profile};
 use crate::follow::{BatchOutcome, NextCall, SubscriberProfile, SubscriberStart};
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_store::sql;
 use frontdesk_fakes::{Fault, new_message, start_request};

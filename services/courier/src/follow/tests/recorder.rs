@@ -5,9 +5,9 @@ use crate::follow::{
     WorkPlace,
 };
 use async_trait::async_trait;
-use frontdesk_core::conversation::EventBody;
+use frontdesk_conversation::EventBody;
+use frontdesk_conversation_rpc::api::courier::PushedCommit;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_rpc::api::courier::PushedCommit;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

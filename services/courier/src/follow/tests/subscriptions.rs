@@ -3,7 +3,7 @@
 use super::fixture::{Fixture, list_seqs};
 use super::recorder::{Recorder, prompt_profile};
 use crate::follow::{SubscriberProfile, SubscriberStart};
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_fakes::{new_message, start_request};

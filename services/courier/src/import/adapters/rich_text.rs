@@ -3,7 +3,7 @@
 use crate::websites::markdown::{mark_headings, resolve_addresses, write_markdown};
 use crate::websites::parsing::parse_html;
 use dom_query::Document;
-use frontdesk_core::messages::escape_markdown;
+use frontdesk_conversation::content::messages::escape_markdown;
 use frontdesk_desk_core::articles::replace_address;
 use frontdesk_desk_core::html::{HtmlToken, html_to_text, read_visible_tokens};
 use frontdesk_proto::v1;

@@ -1,8 +1,8 @@
 //! Checks an action of a rule or a question, whatever causes it.
 
 use crate::configuration::problems::Problems;
+use frontdesk_conversation::automation::rules::{PriorityChange, RuleAction, RuleActionKind};
 use frontdesk_core::problem::{self, Problem};
-use frontdesk_core::rules::{PriorityChange, RuleAction, RuleActionKind};
 use frontdesk_desk_core::site::SiteConfig;
 
 /// `earlier` are the actions before it in its list.

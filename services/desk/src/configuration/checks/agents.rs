@@ -3,9 +3,9 @@
 use super::references::check_queue_exists;
 use crate::configuration::document_base::DocumentBase;
 use crate::configuration::problems::Problems;
+use frontdesk_conversation::queue_config::QueueConfig;
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::problem;
-use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_desk_core::site::SiteDocument;
 use frontdesk_desk_core::site::agents::{AgentSettings, StaffRole};
 use std::collections::HashSet;

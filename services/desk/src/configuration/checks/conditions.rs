@@ -2,12 +2,12 @@
 
 use super::references::{check_calendar_exists, check_queue_exists};
 use crate::configuration::problems::Problems;
-use frontdesk_core::ids::QuestionId;
-use frontdesk_core::problem::{self, Problem};
-use frontdesk_core::rules::{
+use frontdesk_conversation::automation::rules::{
     AGREEING_CHOICE, MAX_COUNTED_CHATS, NumberRange, PERSON_CHOICE, Question, QuestionKind, Rule,
     RuleAction, RuleConditions, RuleTrigger, SiteRules,
 };
+use frontdesk_core::ids::QuestionId;
+use frontdesk_core::problem::{self, Problem};
 use frontdesk_desk_core::site::SiteConfig;
 use serde_json::json;
 

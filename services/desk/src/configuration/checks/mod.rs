@@ -13,10 +13,10 @@ use super::taken_addresses::TakenEmailAddresses;
 
 use super::document_base::DocumentBase;
 use super::problems::Problems;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::tickets::{FieldKind, TicketSettings};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::problem;
-use frontdesk_core::tickets::{FieldKind, TicketSettings};
 use frontdesk_desk_core::actions::{ActionConfig, ActionKind};
 use frontdesk_desk_core::site::{SiteConfig, SiteDocument};
 use frontdesk_desk_core::webhooks::{WebhookConfig, WebhookFormat};

@@ -3,10 +3,10 @@
 
 use super::references::{check_calendar_exists, check_queue_exists};
 use crate::configuration::problems::Problems;
+use frontdesk_conversation::queue::UnservedPolicy;
+use frontdesk_conversation::queue_config::QueueConfig;
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::problem;
-use frontdesk_core::queue::UnservedPolicy;
-use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_desk_core::site::SiteConfig;
 
 pub(super) fn check_queue(problems: &mut Problems, queue: &QueueConfig, site: &SiteConfig) {

@@ -4,12 +4,12 @@
 use super::actions::check_action;
 use super::{conditions, triggers};
 use crate::configuration::problems::Problems;
-use frontdesk_core::ids::QuestionId;
-use frontdesk_core::problem::{self, Problem};
-use frontdesk_core::rules::{
+use frontdesk_conversation::automation::rules::{
     MAX_CANNED_REPLIES, MAX_CANNED_REPLIES_BYTES, MAX_QUESTIONS, MAX_RULES, PERSON_CHOICE,
     Question, QuestionKind, Rule, RuleAction, RuleConditions, RuleTrigger, SiteRules,
 };
+use frontdesk_core::ids::QuestionId;
+use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::SiteConfig;
 use serde::Serialize;

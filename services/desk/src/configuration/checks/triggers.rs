@@ -1,12 +1,14 @@
 //! Checks that a rule's times and actions fit its trigger.
 
 use crate::configuration::problems::Problems;
-use frontdesk_core::conversation::MAX_TAG_BYTES;
+use frontdesk_conversation::MAX_TAG_BYTES;
+use frontdesk_conversation::automation::rules::{
+    Question, QuestionKind, Rule, RuleAction, RuleTrigger,
+};
+use frontdesk_conversation::queue_config::QueueConfig;
+use frontdesk_conversation::tickets::{QueueTargets, Target};
 use frontdesk_core::problem::{self, Problem};
-use frontdesk_core::queue_config::QueueConfig;
-use frontdesk_core::rules::{Question, QuestionKind, Rule, RuleAction, RuleTrigger};
 use frontdesk_core::setting_schema::DurationText;
-use frontdesk_core::tickets::{QueueTargets, Target};
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::site::SiteConfig;
 use std::ops::RangeInclusive;

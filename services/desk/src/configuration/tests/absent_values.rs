@@ -4,7 +4,7 @@ use super::{apply_document, check_text, read_demo_site};
 use crate::configuration::guarded_settings::GUARDED_SETTINGS;
 use crate::test_api::TestApi;
 use crate::tests::{demo_site_id, start_demo_desk};
-use frontdesk_core::rules::RuleConditions;
+use frontdesk_conversation::automation::rules::RuleConditions;
 use frontdesk_desk_core::site::schema::{SITE_SCHEMA, schema_variants};
 use frontdesk_proto::v1;
 use serde_json::Value;

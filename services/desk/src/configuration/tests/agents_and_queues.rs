@@ -2,7 +2,9 @@
 
 use super::{apply_document, assert_has_lines, read_demo_site, with_queue, with_route};
 use crate::tests::{demo_site_id, start_demo_desk};
-use frontdesk_core::agent_matching::{AcceptanceMode, LanguageRequirement, SelectionPolicy};
+use frontdesk_conversation::agent_matching::{
+    AcceptanceMode, LanguageRequirement, SelectionPolicy,
+};
 use frontdesk_core::language::Language;
 use frontdesk_core::time::Millis;
 

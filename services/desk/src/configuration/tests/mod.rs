@@ -20,7 +20,7 @@ use super::change_lines::describe_changes;
 use super::export::export_json;
 use crate::configuration::outcome::{ApplyOptions, ApplySiteConfigResult, SiteConfigProblem};
 use crate::tests::{demo_site_id, operator_author, sign_in, start_demo_desk};
-use frontdesk_core::agent_matching::SelectionPolicy;
+use frontdesk_conversation::agent_matching::SelectionPolicy;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::audit::AuditAuthor;

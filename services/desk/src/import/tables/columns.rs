@@ -1,6 +1,6 @@
 //! Recognises by its name what a column holds, in the languages of the workspace.
 
-use frontdesk_core::text::fold_words;
+use frontdesk_conversation::content::text::fold_words;
 use frontdesk_proto::v1::TableKind;
 
 /// The use of a column in an import.

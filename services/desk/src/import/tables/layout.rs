@@ -3,7 +3,7 @@
 
 use super::columns::recognise_title;
 use super::grid::{Grid, GridRow};
-use frontdesk_core::text::fold_words;
+use frontdesk_conversation::content::text::fold_words;
 use frontdesk_proto::v1::TableKind;
 
 /// The names of the columns are among the first rows.

@@ -4,7 +4,7 @@ use super::columns::{ATTRIBUTE_PREFIX, Target};
 use super::grid::{CellKind, GridRow};
 use super::problem::TableProblem;
 use crate::import::damaged_numbers::{NumberCheck, NumberDamage, SPREADSHEET_DIGITS};
-use frontdesk_core::text::is_unspaced;
+use frontdesk_conversation::content::text::is_unspaced;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{self, TableKind, customer_attribute::Value, import_record::Record};
 use std::collections::HashMap;

@@ -5,8 +5,8 @@ use super::grid::Grid;
 use super::layout::{MAX_TITLE_ROWS, find_header};
 use super::problem::TableProblem;
 use super::workbook::Workbook;
+use frontdesk_conversation::content::text::fold_words;
 use frontdesk_core::shortened::Shortened;
-use frontdesk_core::text::fold_words;
 use frontdesk_proto::v1::{self, TableKind};
 use frontdesk_runtime::text_file::{Encoding, UTF_8, decode_text};
 

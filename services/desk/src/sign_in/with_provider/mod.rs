@@ -15,7 +15,6 @@ use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
 use crate::validate;
 use frontdesk_core::ids::AgentId;
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_desk_core::identity::oidc_identity::{
@@ -25,6 +24,7 @@ use frontdesk_desk_core::identity::oidc_identity::{
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_rpc::sign_in::ProviderSignIn;
 use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_presence_core::AgentProfile;
 use frontdesk_rpc::ApiError;
 use serde_json::json;
 

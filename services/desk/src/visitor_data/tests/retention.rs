@@ -1,7 +1,7 @@
 //! Tests that retention erases in time, and deletes the rows afterwards.
 
 use super::*;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::access::SystemRight;
 use frontdesk_desk_core::inbox::InboxRow;
 use frontdesk_desk_store::desk::Row;
 use frontdesk_desk_store::sql;

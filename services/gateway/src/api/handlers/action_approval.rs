@@ -3,7 +3,7 @@
 use super::conversation_changes::submit_command;
 use super::table::GatewayHandlers;
 use crate::api::calls::Call;
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
 use frontdesk_core::ids::Seq;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;

@@ -4,7 +4,7 @@
 use super::conversation_changes::{admit_change, send_reply, submit_command};
 use super::table::GatewayHandlers;
 use crate::api::calls::{Call, PublicCall};
-use frontdesk_core::conversation::Disclosure;
+use frontdesk_conversation::Disclosure;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::problem;
 use frontdesk_core::rejection;

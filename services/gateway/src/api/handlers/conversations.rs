@@ -11,14 +11,14 @@ use crate::live::delivery::conversation_follower::start_conversation_follower;
 use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::frames::codec::history_event_to_push;
 use crate::live::requests::common::{DEFAULT_HISTORY_EVENTS, MAX_HISTORY_EVENTS};
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation_proto::summary_to_conversation_state;
+use frontdesk_conversation_rpc::api::sessions::EventPageQuery;
 use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_desk_rpc::desk_api::resolve_page_limit;
-use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::EventPageQuery;
 use std::time::Duration;
 use tokio::sync::mpsc;
 

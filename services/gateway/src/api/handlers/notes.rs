@@ -7,7 +7,7 @@ use super::conversations::read_events;
 use super::table::GatewayHandlers;
 use crate::api::calls::Call;
 use crate::live::requests::guests::notify_mentioned_agents;
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::{rejection, size_limits};

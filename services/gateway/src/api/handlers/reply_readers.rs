@@ -3,7 +3,7 @@
 use super::table::GatewayHandlers;
 use crate::api::calls::Call;
 use crate::identity::queue_limit::load_readable_summary;
-use frontdesk_proto::convert::customer_address_to_proto;
+use frontdesk_conversation_proto::customer_address_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 

@@ -2,13 +2,12 @@
 
 use super::table::GatewayHandlers;
 use crate::api::calls::Call;
-use frontdesk_core::principal::{Participant, ReadableQueues};
-use frontdesk_core::queue_routes::{VisitContext, choose_route};
+use frontdesk_conversation::automation::queue_routes::{VisitContext, choose_route};
+use frontdesk_conversation_proto::{agent_view_to_agent_state, participant_to_proto};
+use frontdesk_core::principal::ReadableQueues;
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_rpc::convert::{queue_view_to_proto, routing_explanation_to_proto};
-use frontdesk_proto::convert::{
-    agent_view_to_agent_state, participant_to_proto, timestamp_from_proto, timestamp_to_proto,
-};
+use frontdesk_proto::convert::{timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use std::collections::HashMap;
@@ -35,7 +34,7 @@ async fn list_agents(
     let offline =
         || v1::AgentState { status: v1::AgentStatus::Offline.into(), ..Default::default() };
     let describe = |AgentAccount { id, email, profile, disabled, .. }| v1::AgentState {
-        agent: Some(participant_to_proto(&Participant::from_agent_profile(id, &profile))),
+        agent: Some(participant_to_proto(&profile.to_participant(id))),
         capacity: profile.capacity,
         languages: profile.languages.iter().map(ToString::to_string).collect(),
         email,

@@ -4,9 +4,9 @@
 use super::table::GatewayHandlers;
 use crate::api::calls::{Call, PublicCall};
 use crate::api::state::ApiState;
+use frontdesk_conversation::automation::rules::counts::goals::GoalReport;
+use frontdesk_conversation::automation::rules::counts::{CountedStep, RuleCount, RuleCountKey};
 use frontdesk_core::limits::Resource;
-use frontdesk_core::rules::counts::goals::GoalReport;
-use frontdesk_core::rules::counts::{CountedStep, RuleCount, RuleCountKey};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;

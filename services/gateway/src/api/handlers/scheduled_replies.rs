@@ -7,7 +7,7 @@ use super::conversations::state_with_customer_name;
 use super::table::GatewayHandlers;
 use crate::api::calls::Call;
 use crate::identity::queue_limit::load_readable_summary;
-use frontdesk_core::conversation::{Command, ReplyContent, SendTime};
+use frontdesk_conversation::{Command, ReplyContent, SendTime};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Millis;

@@ -5,7 +5,8 @@ use super::table::GatewayHandlers;
 use crate::api::calls::{Call, PublicCall};
 use crate::identity::auth::admit_password_check;
 use crate::identity::page_origins::is_origin_allowed;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::limits::{LoadTestPass, Resource};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -14,7 +15,6 @@ use frontdesk_desk_rpc::sign_in::SignInTimeAndAddress;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::ConversationFilter;
 
 /// An origin that has not loaded the widget for this long is no longer listed.
 const SEEN_ORIGIN_LIFETIME: Millis = Millis::from_mins(7 * 24 * 60);

@@ -5,14 +5,14 @@ use crate::admission::file_transfers::{DownloadPlace, attachment_to_proto, open_
 use crate::api::calls::Call;
 use crate::api::state::ApiState;
 use crate::api::streams::{AnswerStream, stopping_error};
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{ConversationSummary, DeliveryContent, Event, EventBody};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{ConversationSummary, DeliveryContent, Event, EventBody};
+use frontdesk_conversation_proto::{event_from_proto, summary_to_conversation_state};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Audience, ParticipantKind};
 use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
 use frontdesk_desk_core::virus_scans::FileVerdict;
 use frontdesk_desk_rpc::desk::{AttachmentFilter, find_attachment_patiently};
-use frontdesk_proto::convert::{event_from_proto, summary_to_conversation_state};
 use frontdesk_proto::v1::{self, ExportCustomerPage};
 use frontdesk_rpc::ApiError;
 use futures::TryStreamExt as _;

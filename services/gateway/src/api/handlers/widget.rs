@@ -5,16 +5,16 @@ use super::table::GatewayHandlers;
 use crate::admission::call_rejection::CallRejection;
 use crate::api::calls::PublicCall;
 use crate::identity::customers::admit_customer;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::automation::queue_routes::{VisitContext, choose_route};
+use frontdesk_conversation::opening_hours::OpeningState;
+use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::VisitorId;
-use frontdesk_core::opening_hours::OpeningState;
-use frontdesk_core::presence::AgentStatus;
-use frontdesk_core::queue_routes::{VisitContext, choose_route};
 use frontdesk_desk_core::page_input::PageInputCorrector;
+use frontdesk_presence_core::AgentStatus;
 use frontdesk_proto::convert::{millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::ConversationFilter;
 
 /// An unseen conversation is searched among this many newest ones.
 const MAX_CHECKED_CONVERSATIONS: u32 = 5;

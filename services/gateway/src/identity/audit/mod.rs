@@ -7,7 +7,7 @@ mod tests;
 
 use super::state::IdentityState;
 use crate::admission::peer_address::PeerAddress;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::ids::{AuditId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::shortened::Shortened;

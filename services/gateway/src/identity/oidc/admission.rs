@@ -3,7 +3,7 @@
 
 use super::rejection::{SignInProblem, SignInRejection};
 use crate::settings::{OidcSettings, SiteAccessGrant};
-use frontdesk_core::conversation::MAX_NAME_CHARS;
+use frontdesk_conversation::MAX_NAME_CHARS;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::time::Timestamp;

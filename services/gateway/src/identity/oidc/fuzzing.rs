@@ -10,7 +10,7 @@ use crate::identity::fuzzing_keys::sample_token_keys;
 use axum::http::Uri;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use frontdesk_core::conversation::MAX_NAME_CHARS;
+use frontdesk_conversation::MAX_NAME_CHARS;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::oidc_identity::OidcIdentity;
 use jsonwebtoken::jwk::Jwk;

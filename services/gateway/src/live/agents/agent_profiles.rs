@@ -4,7 +4,7 @@
 use crate::live::registry::{AgentConnection, ReaderConnection};
 use crate::live::state::LiveState;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView};
+use frontdesk_presence_core::{AgentProfile, AgentStatus, AgentView};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::presence::NewAgentConnection;
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};

@@ -3,13 +3,13 @@
 //! has the text. Nothing waits for the result.
 
 use crate::live::state::LiveState;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{AttentionRequest, ConversationSummary, EventBody};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{AttentionRequest, ConversationSummary, EventBody};
+use frontdesk_conversation_proto::{build_invitation_push, build_mention_push, decode_event};
+use frontdesk_conversation_rpc::api::sessions::{ConversationFilter, EventPageQuery};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
-use frontdesk_proto::convert::{build_invitation_push, build_mention_push, decode_event};
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{ConversationFilter, EventPageQuery};
 
 /// Maximum number of conversations that are checked for one agent. No page shows more cards.
 const MAX_CHECKED_CONVERSATIONS: usize = 20;

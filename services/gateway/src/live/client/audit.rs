@@ -4,7 +4,7 @@ use super::ConnectedClient;
 use crate::identity::audit::{
     ConversationAccess, record_conversation_access, record_conversation_read,
 };
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_rpc::ApiError;

@@ -21,20 +21,21 @@ use crate::live::frames::outbox::{FrameDurability, Outbox};
 use crate::live::open_connections::revoked_sessions::close_when_link_ends;
 use crate::live::registry::ReaderConnection;
 use crate::live::state::LiveState;
-use frontdesk_core::conversation::MAX_TEXT_BYTES;
+use frontdesk_conversation::MAX_TEXT_BYTES;
+use frontdesk_conversation_proto::{
+    agent_view_to_agent_state, field_definition_to_proto, named_priorities_to_proto,
+    participant_to_proto,
+};
 use frontdesk_core::ids::{ConnectionId, ConversationId};
 use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
-use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_desk_rpc::api_keys::API_KEY_PREFIX;
 use frontdesk_desk_rpc::convert::consent::consent_text_to_proto;
+use frontdesk_presence_core::{AgentProfile, AgentView};
 use frontdesk_proto::client_errors::CloseCode;
-use frontdesk_proto::convert::{
-    agent_view_to_agent_state, duration_to_proto, field_definition_to_proto,
-    named_priorities_to_proto, participant_to_proto, timestamp_to_proto,
-};
+use frontdesk_proto::convert::{duration_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 use futures::future::BoxFuture;

@@ -4,8 +4,8 @@
 //! own: one check every few seconds finds the overdue ones.
 
 use crate::live::requests::PendingMessage;
-use frontdesk_core::conversation::CommandOutcome;
-use frontdesk_proto::convert::MessageAcknowledgement;
+use frontdesk_conversation::CommandOutcome;
+use frontdesk_conversation_proto::MessageAcknowledgement;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::calls::outcome_of_answer;
@@ -195,9 +195,9 @@ pub(super) struct RequestReply {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use frontdesk_conversation_rpc::api::command_reply::CommandReplyFuture;
     use frontdesk_core::ids::{ConversationId, Seq};
     use frontdesk_core::time::Timestamp;
-    use frontdesk_rpc::api::command_reply::CommandReplyFuture;
     use frontdesk_telemetry::operations::API_REQUESTS;
     use std::future::poll_fn;
     use tokio::sync::oneshot;

@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use frontdesk_bus::{Bus, GatewayRouteStatus, PublishOutcome, Subscription};
 use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::NodeRole;
+use frontdesk_presence_core::NodeRole;
 use frontdesk_rpc::ClusterClient;
 use frontdesk_rpc::api::process::ProcessCalls as _;
 use frontdesk_runtime::{Supervisor, with_clone};
@@ -62,7 +62,7 @@ async fn request_direct_delivery_while_silent(
 ) {
     while live.wait_for(|live| !*live).await.is_ok() {
         let view = cluster.watch_cluster_view().borrow().clone();
-        let is_publisher = |m: &&frontdesk_core::presence::ClusterNode| {
+        let is_publisher = |m: &&frontdesk_presence_core::ClusterNode| {
             PUBLISHER_ROLES.iter().any(|role| m.roles.contains(role))
         };
         let requests = view.nodes().filter(is_publisher).map(|node| async {

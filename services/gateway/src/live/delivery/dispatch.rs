@@ -9,13 +9,12 @@ use crate::live::registry::{AgentConnection, FanOutResult, LiveEvent};
 use crate::live::state::LiveState;
 use bytes::Bytes;
 use frontdesk_bus::{Subscription, SubscriptionItem};
+use frontdesk_conversation_proto::{ReadAccessChange, agent_view_to_agent_state};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId, VisitorId};
-use frontdesk_core::presence::AgentView;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::{
-    ReadAccessChange, agent_view_to_agent_state, timestamp_from_proto, trace_context_from_proto,
-};
+use frontdesk_presence_core::AgentView;
+use frontdesk_proto::convert::{timestamp_from_proto, trace_context_from_proto};
 use frontdesk_proto::internal::{
     AgentNotice, Delivery, DeliveryBatch, EventDelivery, HintDelivery, JournalLoss, ListDelivery,
     ShardRestart, delivery::Kind,

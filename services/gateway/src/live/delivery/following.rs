@@ -9,10 +9,10 @@ use crate::live::client::detaching::{acquire_attach_lock, detach_or_report_visit
 use crate::live::registry::ReaderConnection;
 use crate::live::registry::reader_cursor::ReaderCursor;
 use crate::live::state::LiveState;
+use frontdesk_conversation_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest};
 use frontdesk_telemetry::{LogLimit, metric_catalog};
 use futures::stream::{StreamExt as _, iter};
 use std::collections::BTreeSet;
@@ -214,7 +214,7 @@ mod tests {
     use super::*;
     use crate::live::registry::MAX_FOLLOWED_CONVERSATIONS;
     use crate::testing::{Fault, GatewayFixture, new_reader};
-    use frontdesk_core::conversation::Command;
+    use frontdesk_conversation::Command;
     use frontdesk_core::principal::{Origin, UserRole};
     use std::time::Duration;
     use tokio::time::sleep;

@@ -2,9 +2,9 @@
 //! whole chat, so without this a client could fill the gateway's memory and keep its CPU busy.
 
 use crate::live::state::LiveState;
+use frontdesk_conversation_rpc::api::sessions::{EventPage, EventPageQuery};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::{EventPage, EventPageQuery};
 use frontdesk_telemetry::slow_steps::MessageStep;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -43,7 +43,7 @@ fn estimate_json_bytes(page: &EventPage) -> u64 {
 mod tests {
     use super::*;
     use crate::testing::{GatewayFixture, new_reader};
-    use frontdesk_core::access::SystemRight;
+    use frontdesk_conversation::access::SystemRight;
     use frontdesk_core::ids::Seq;
     use frontdesk_core::principal::UserRole;
     use uuid::Uuid;

@@ -4,12 +4,12 @@
 use crate::live::agents::open_requests;
 use crate::live::frames::codec;
 use crate::live::state::LiveState;
-use frontdesk_core::access::SystemRight;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_conversation_proto::build_offer_push;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, SiteId};
-use frontdesk_core::presence::NodeRole;
-use frontdesk_proto::convert::build_offer_push;
+use frontdesk_presence_core::NodeRole;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::api::cluster_view::ClusterView;
 use frontdesk_telemetry::LogLimit;
@@ -234,11 +234,11 @@ mod tests {
 
     use crate::live::registry::{HistoryReadStep, ReaderConnection};
     use crate::testing::{Fault, GatewayFixture, new_reader};
-    use frontdesk_core::conversation::Command;
+    use frontdesk_conversation::Command;
     use frontdesk_core::format::DataFormat;
     use frontdesk_core::ids::Epoch;
-    use frontdesk_core::presence::{ClusterNode, RoleShard, ShardPlacement};
     use frontdesk_core::principal::{Origin, UserRole};
+    use frontdesk_presence_core::{ClusterNode, RoleShard, ShardPlacement};
     use uuid::Uuid;
 
     /// The owner does not know the gateway, so all further events are lost.

@@ -6,10 +6,10 @@
 
 use crate::admission::client_json::parse_client_json;
 use bytes::Bytes;
-use frontdesk_proto::convert::{MessageAcknowledgement, encode_acknowledgement_into};
+use frontdesk_conversation_proto::{MessageAcknowledgement, encode_acknowledgement_into};
+use frontdesk_conversation_rpc::api::sessions::EventPageEntry;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::EventPageEntry;
 use prost::Message as _;
 use prost::encoding::{encode_varint, encoded_len_varint};
 use std::ops::Range;

@@ -5,7 +5,7 @@ use super::reader_connection::ReaderConnection;
 use crate::live::frames::codec::SharedPushEncoder;
 use crate::live::frames::outbox::{FollowSignal, FrameDurability, PushOutcome};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
-use frontdesk_core::presence::AgentProfile;
+use frontdesk_presence_core::AgentProfile;
 use frontdesk_telemetry::traces;
 use parking_lot::Mutex;
 use std::collections::HashMap;

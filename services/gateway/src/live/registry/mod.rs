@@ -18,11 +18,11 @@ pub(crate) use read_progress::HistoryReadStep;
 
 use crate::live::frames::codec::SharedEventEncoder;
 use crate::live::frames::outbox::{FollowSignal, FrameDurability};
+use frontdesk_conversation_rpc::api::sessions::EventPage;
 use frontdesk_core::ids::{ConnectionId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, UserRole};
 use frontdesk_core::rejection;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::EventPage;
 use parking_lot::{Mutex, MutexGuard};
 use read_progress::{LiveEventAction, ReadProgress};
 pub(super) use reader_connection::MAX_FOLLOWED_CONVERSATIONS;

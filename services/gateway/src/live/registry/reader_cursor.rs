@@ -3,14 +3,14 @@
 
 use crate::deps::GatewayDeps;
 use crate::live::frames::codec::history_event_to_push;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation_rpc::api::sessions::EventPageQuery;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::EventPageQuery;
 
 /// The last event that a reader has received.
 #[derive(Debug, Clone, Copy)]
@@ -54,7 +54,7 @@ impl ReaderCursor {
 #[cfg(test)]
 mod tests {
     use crate::testing::{GatewayFixture, test_principal};
-    use frontdesk_core::conversation::Command;
+    use frontdesk_conversation::Command;
     use frontdesk_core::principal::{Origin, UserRole};
     use frontdesk_proto::protobuf_time::ProtoTimestamp;
     use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};

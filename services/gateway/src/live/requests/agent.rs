@@ -6,18 +6,17 @@ use super::submission::submit_change;
 use super::{agent_lookup, common};
 use crate::live::client::ConnectedClient;
 use crate::live::team_cache::MAX_LISTED_COLLEAGUES;
-use frontdesk_core::conversation::Command;
-use frontdesk_core::ids::{AgentId, ConversationId, OfferId};
-use frontdesk_core::limits::start_throttle::TimedRequest;
-use frontdesk_core::payment_cards::{MaskCardNumbers as _, has_card_number};
-use frontdesk_core::presence::AgentStatus;
-use frontdesk_core::principal::Participant;
-use frontdesk_core::size_limits;
-use frontdesk_desk_core::team_roster::{NameQuery, TeamRoster};
-use frontdesk_proto::convert::{
+use frontdesk_conversation::Command;
+use frontdesk_conversation::content::payment_cards::{MaskCardNumbers as _, has_card_number};
+use frontdesk_conversation_proto::{
     agent_status_from_proto, agent_view_to_agent_state, field_definition_to_proto,
     named_priorities_to_proto, participant_to_proto,
 };
+use frontdesk_core::ids::{AgentId, ConversationId, OfferId};
+use frontdesk_core::limits::start_throttle::TimedRequest;
+use frontdesk_core::size_limits;
+use frontdesk_desk_core::team_roster::{NameQuery, TeamRoster};
+use frontdesk_presence_core::AgentStatus;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 use std::collections::BTreeSet;
@@ -128,7 +127,7 @@ fn find_colleagues(roster: &TeamRoster, query: &NameQuery, ids: &BTreeSet<AgentI
     let mut team = v1::Team::default();
     for agent in found.by_ref().take(MAX_LISTED_COLLEAGUES) {
         if agent.status == AgentStatus::Offline {
-            let person = Participant::from_agent_profile(agent.id, &agent.profile);
+            let person = agent.profile.to_participant(agent.id);
             team.offline_agents.push(participant_to_proto(&person));
             team.collaborator_ids
                 .extend(roster.is_collaborator(agent.id).then(|| agent.id.to_string()));

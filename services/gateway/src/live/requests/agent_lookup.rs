@@ -3,11 +3,11 @@
 use crate::live::client::ConnectedClient;
 use crate::live::state::LiveState;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::Participant;
 use frontdesk_core::rejection;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_core::team_roster::NameQuery;
+use frontdesk_presence_core::{AgentStatus, AgentView};
 use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 use prost::Message as _;
@@ -29,7 +29,7 @@ pub(super) async fn load_agent_participant(
     let account = shared.deps.find_account(site, agent).await?;
     let account = account.filter(|account| !account.disabled);
     let account = account.ok_or_else(|| ApiError::NotFound(format!("agent {agent}")))?;
-    Ok(Participant::from_agent_profile(agent, &account.profile))
+    Ok(account.profile.to_participant(agent))
 }
 
 /// Like `load_agent_participant`, but fails when the agent is offline.

@@ -8,10 +8,9 @@ use crate::identity::audit::{ConversationAccess, is_own_conversation, record_con
 use crate::identity::queue_limit::load_readable_summary;
 use crate::live::client::ConnectedClient;
 use crate::live::state::LiveState;
-use frontdesk_core::access::SystemRight;
-use frontdesk_core::conversation::{
-    Command, CommandError, ConversationSummary, Outcome, SnoozeRequest,
-};
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation::{Command, ConversationSummary, Outcome, SnoozeRequest};
+use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_core::rejection;
@@ -253,7 +252,7 @@ impl<'a> ConversationEditor<'a> {
 
         // An agent may pick a waiting visitor, whose conversation the agent cannot read yet.
         let summary = self.load_summary_of_site(id).await?;
-        if !caller.is_within_limits(&summary) {
+        if !summary.is_within_limits_of(&caller) {
             return Err(CommandError::NotFound.into());
         }
 
@@ -272,7 +271,7 @@ impl<'a> ConversationEditor<'a> {
         }
 
         self.audit_change(&summary, AuditAction::ASSIGN, json!({ "agent": account.id })).await?;
-        let assignee = Participant::from_agent_profile(account.id, &account.profile);
+        let assignee = account.profile.to_participant(account.id);
         deps.routing.assign_conversation(caller, id, &assignee, agent.is_none()).await
     }
 

@@ -4,7 +4,7 @@
 use super::submission::submit_command_envelope;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::client::ConnectedClient;
-use frontdesk_core::conversation::{CommandEnvelope, ConversationOpening};
+use frontdesk_conversation::{CommandEnvelope, ConversationOpening};
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::limits::start_throttle::TimedRequest;
 use frontdesk_rpc::ApiError;

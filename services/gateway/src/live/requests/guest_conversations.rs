@@ -2,7 +2,7 @@
 
 use crate::deps::with_deadline;
 use crate::live::client::ConnectedClient;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
 use std::cmp::Reverse;
 use std::time::Duration;
 

@@ -8,12 +8,12 @@ use super::submission::{submit_and_answer_done, submit_command, submit_for_sent}
 use super::{agent_lookup, common, supervisor};
 use crate::live::client::ConnectedClient;
 use crate::live::state::LiveState;
-use frontdesk_core::conversation::{AttentionRequestKind, Command};
+use frontdesk_conversation::{AttentionRequestKind, Command};
+use frontdesk_conversation_proto::{build_invitation_push, build_mention_push};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq};
 use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_core::size_limits;
 use frontdesk_desk_core::audit::AuditAction;
-use frontdesk_proto::convert::{build_invitation_push, build_mention_push};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use futures::FutureExt as _;
 use serde_json::json;

@@ -3,7 +3,7 @@
 //! desk turns the mark of a second message into `Sent`, which no rejection undoes.
 
 use crate::deps::GatewayDeps;
-use frontdesk_core::conversation::Attachment;
+use frontdesk_conversation::Attachment;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::size_limits;

@@ -38,7 +38,7 @@ use super::client::ConnectedClient;
 use conversation_editor::ConversationChange;
 use execution::finished_with_frame;
 pub(crate) use execution::{RequestExecution, StartedRequest};
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
 use frontdesk_core::ids::Seq;
 use frontdesk_proto::v1::{self, client_frame::Request, server_frame::Frame};
 use std::sync::Arc;

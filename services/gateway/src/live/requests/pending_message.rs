@@ -2,14 +2,14 @@
 
 use super::execution::RequestAnswer;
 use crate::live::client::ConnectedClient;
+use frontdesk_conversation::{Command, CommandEnvelope, CommandOutcome};
+use frontdesk_conversation_proto::MessageAcknowledgement;
+use frontdesk_conversation_rpc::api::command_reply::CommandReplyFuture;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{Command, CommandEnvelope, CommandOutcome};
 use frontdesk_core::ids::{ClientMsgId, ConversationId};
 use frontdesk_core::principal::Origin;
-use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::command_reply::CommandReplyFuture;
 use frontdesk_telemetry::traces::{Span, TraceSpanKind, TracedRole};
 
 /// A submitted message or note.

@@ -4,7 +4,7 @@
 use super::request_conversation_id;
 use crate::identity::session_basis::{ConversationScope, SessionBasis, outside_link_error};
 use crate::live::watchers::inbox_watches::asks_for_lists;
-use frontdesk_core::conversation::COLLABORATOR_REJECTION;
+use frontdesk_conversation::COLLABORATOR_REJECTION;
 use frontdesk_core::principal::UserRole;
 use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::v1::client_frame::Request;

@@ -4,7 +4,7 @@ use super::conversation_editor::{AdmittedChange, ConversationChange, Conversatio
 use super::execution::{PendingAnswer, RequestExecution, RequestResult};
 use super::pending_message::{PendingMessage, begin_command_span};
 use crate::live::client::ConnectedClient;
-use frontdesk_core::conversation::{Command, CommandEnvelope, CommandOutcome};
+use frontdesk_conversation::{Command, CommandEnvelope, CommandOutcome};
 use frontdesk_core::ids::{ClientMsgId, ConversationId};
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_rpc::merged_groups::MergedGroup;

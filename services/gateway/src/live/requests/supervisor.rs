@@ -6,7 +6,7 @@ use super::conversation_editor::{ConversationChange, ConversationEditor};
 use super::execution::{RequestExecution, RequestResult};
 use super::submission::{submit_change, submit_for_done, submit_for_sent};
 use crate::live::client::{ConnectedClient, audit};
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId};
 use frontdesk_core::size_limits;
 use frontdesk_desk_core::audit::AuditAction;

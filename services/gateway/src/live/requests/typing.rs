@@ -4,11 +4,11 @@
 use super::execution::{RequestExecution, RequestResult};
 use super::submission::{submit_and_answer_done, submit_for_done};
 use crate::live::client::ConnectedClient;
-use frontdesk_core::conversation::{Command, MAX_TYPING_TEXT_BYTES};
+use frontdesk_conversation::{Command, MAX_TYPING_TEXT_BYTES};
+use frontdesk_conversation_proto::participant_to_proto;
+use frontdesk_conversation_rpc::api::sessions::HintReaders;
 use frontdesk_core::principal::UserRole;
-use frontdesk_proto::convert::participant_to_proto;
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::api::sessions::HintReaders;
 use prost::Message as _;
 use std::sync::Arc;
 

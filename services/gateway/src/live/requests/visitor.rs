@@ -9,7 +9,7 @@ use super::submission::{submit_command_envelope, submit_for_done};
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::client::ConnectedClient;
-use frontdesk_core::conversation::{Command, CommandEnvelope, ContactDetails, ConversationPhase};
+use frontdesk_conversation::{Command, CommandEnvelope, ContactDetails, ConversationPhase};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::limits::start_throttle::ArrivalStep;

@@ -10,20 +10,20 @@ use crate::live::watchers::board_content::{BoardData, SiteBoard};
 use crate::live::watchers::board_updates::BoardWatchers;
 use crate::live::watchers::site_watchers::SiteWatcher as _;
 use crate::testing::*;
+use frontdesk_conversation_proto::agent_view_to_agent_state;
+use frontdesk_conversation_rpc::api::queueing::{QueueKey, QueueView};
 use frontdesk_core::ids::{AgentId, ConversationId};
-use frontdesk_core::presence::{
-    AgentProfile, AgentStatus, AgentView, Reservation, ReservationState,
-};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_desk_core::team_roster::{NameQuery, SiteAccounts, TeamRoster};
 use frontdesk_desk_fakes::TestSite;
 use frontdesk_desk_rpc::convert::queue_view_to_proto;
-use frontdesk_proto::convert::agent_view_to_agent_state;
+use frontdesk_presence_core::{
+    AgentProfile, AgentStatus, AgentView, Reservation, ReservationState,
+};
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::queueing::{QueueKey, QueueView};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 use std::sync::Arc;

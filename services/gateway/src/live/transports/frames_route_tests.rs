@@ -6,7 +6,7 @@ use crate::testing::{GatewayFixture, test_principal};
 use axum::body::Body;
 use axum::http::Request;
 use axum::response::Response;
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_fakes::test_agent_id;

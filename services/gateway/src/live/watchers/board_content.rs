@@ -1,15 +1,15 @@
 //! Builds a board from the data of the other roles, without a clock or any calls.
 
+use frontdesk_conversation::queue_config::QueueConfig;
+use frontdesk_conversation_rpc::api::queueing::QueueView;
 use frontdesk_core::ids::QueueId;
-use frontdesk_core::presence::{AgentStatus, AgentView};
-use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_core::team_roster::TeamRoster;
 use frontdesk_desk_rpc::convert::queue_view_to_proto;
 use frontdesk_desk_rpc::statistics::QueueDayCounts;
+use frontdesk_presence_core::{AgentStatus, AgentView};
 use frontdesk_proto::v1;
-use frontdesk_rpc::api::queueing::QueueView;
 use std::collections::HashMap;
 use std::sync::Arc;
 

@@ -16,9 +16,11 @@ use axum::body::Body;
 use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use frontdesk_core::conversation::{ConversationSummary, EventBody};
-use frontdesk_core::files::draft_conversation_id;
-use frontdesk_core::files::file_name::clean_file_name;
+use frontdesk_conversation::content::files::draft_conversation_id;
+use frontdesk_conversation::content::files::file_name::clean_file_name;
+use frontdesk_conversation::{ConversationSummary, EventBody};
+use frontdesk_conversation_proto::decode_event;
+use frontdesk_conversation_rpc::api::sessions::EventPageQuery;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::principal::Principal;
@@ -26,9 +28,7 @@ use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
 use frontdesk_desk_rpc::checked_attachments::{CheckedAttachment, require_allowed_file};
-use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::EventPageQuery;
 use futures::{StreamExt as _, TryStreamExt as _};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use std::sync::Arc;
@@ -258,7 +258,7 @@ pub(crate) fn content_disposition(name: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::files::file_name::MAX_FILE_NAME_BYTES;
+    use frontdesk_conversation::content::files::file_name::MAX_FILE_NAME_BYTES;
 
     fn parse_raw_file_name(raw: &str) -> Result<String, ApiError> {
         let mut headers = HeaderMap::new();

@@ -16,7 +16,7 @@ use axum::http::Extensions;
 use axum::middleware::from_fn_with_state;
 use axum::routing::{MethodRouter, post_service};
 use bytes::Bytes;
-use frontdesk_core::files::file_name::clean_file_name;
+use frontdesk_conversation::content::files::file_name::clean_file_name;
 use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::method::StreamRequest as _;
 use frontdesk_proto::v1::attachment_service_server::{AttachmentService, AttachmentServiceServer};

@@ -5,7 +5,7 @@ use crate::admission::http_error::HttpError;
 use crate::pages::state::PagesState;
 use axum::http::StatusCode;
 use bytes::Bytes;
-use frontdesk_core::files::file_type::FileTypeDetector;
+use frontdesk_conversation::content::files::file_type::FileTypeDetector;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_rpc::ApiError;
 use futures::StreamExt as _;

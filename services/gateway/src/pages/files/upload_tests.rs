@@ -5,7 +5,7 @@ use crate::testing::{Fault, GatewayFixture, test_principal, text_message};
 use axum::body::Body;
 use axum::http::{Request, StatusCode, request};
 use bytes::Bytes;
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_desk_core::site::AttachmentState;
@@ -169,7 +169,7 @@ async fn rejected_message_leaves_only_unsent_files_to_the_sweep() {
     let token = fixture.token_for(UserRole::Visitor, visitor.principal.id);
     let mut client = fixture.connect_with_json(token).await;
     let file = fixture.desk.attachments.lock().keys().next().unwrap().to_string();
-    let too_long = "x".repeat(frontdesk_core::conversation::MAX_TEXT_BYTES + 1);
+    let too_long = "x".repeat(frontdesk_conversation::MAX_TEXT_BYTES + 1);
     for (client_msg_id, text, second_file, expected) in [
         ("a", too_long.as_str(), None, AttachmentState::Uploaded),
         ("", "", None, AttachmentState::Uploaded),

@@ -127,7 +127,7 @@ impl MinutesText {
         Ok(u32::try_from(millis / MINUTE_MILLIS).unwrap_or(u32::MAX))
     }
 
-    pub(crate) fn print(minutes: u32) -> String {
+    pub fn print(minutes: u32) -> String {
         DurationText::print(Millis::from_mins(minutes.into()))
     }
 }

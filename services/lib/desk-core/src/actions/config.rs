@@ -1,11 +1,11 @@
 //! The settings of an action.
 
 use super::tool::ActionTool;
-use frontdesk_core::conversation::{ActionCustomer, ActionField, ActionKind};
+use frontdesk_conversation::content::localized_text::LocalizedText;
+use frontdesk_conversation::content::text::split_folded_words;
+use frontdesk_conversation::{ActionCustomer, ActionField, ActionKind};
 use frontdesk_core::ids::{ActionId, WebhookId};
-use frontdesk_core::localized_text::LocalizedText;
 use frontdesk_core::setting_schema::{Format, MaxBytes};
-use frontdesk_core::text::split_folded_words;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};

@@ -5,9 +5,9 @@
 
 use super::config::{ActionConfig, ArgumentChoices};
 use super::template::{fill_answer_template, fill_plain_template, find_value};
+use frontdesk_conversation::content::text::fold_words;
 use frontdesk_core::ids::ActionId;
 use frontdesk_core::shortened::Shortened;
-use frontdesk_core::text::fold_words;
 use serde_json::Value;
 use std::collections::BTreeMap;
 

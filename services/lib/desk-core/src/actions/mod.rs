@@ -14,7 +14,7 @@ mod tool_tests;
 mod tool_writes;
 
 pub use config::{ActionArgument, ActionConfig, ArgumentChoices, ResultItems};
-pub use frontdesk_core::conversation::{ActionCustomer, ActionKind, ActionOutcome, ActionProposal};
+pub use frontdesk_conversation::{ActionCustomer, ActionKind, ActionOutcome, ActionProposal};
 pub use items::OwnItems;
 pub(crate) use items::{find_codes, find_long_codes};
 pub use tool::{ActionTool, ListedTool, read_tool_result};
@@ -22,7 +22,7 @@ pub use tool::{ActionTool, ListedTool, read_tool_result};
 use crate::webhooks::WebhookConfig;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use frontdesk_core::conversation::{ActionField, PendingAction};
+use frontdesk_conversation::{ActionField, PendingAction};
 use frontdesk_core::ids::ActionId;
 use frontdesk_core::time::{Millis, Timestamp};
 use items::{ListedItem, MIN_CODE_DIGITS, to_text};

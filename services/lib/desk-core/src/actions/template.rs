@@ -1,6 +1,6 @@
 //! Puts the result of an action into the team's template.
 
-use frontdesk_core::messages::escape_markdown;
+use frontdesk_conversation::content::messages::escape_markdown;
 use serde_json::Value;
 
 const MAX_VALUE_BYTES: usize = 500;

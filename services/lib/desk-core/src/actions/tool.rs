@@ -17,7 +17,7 @@
 //! These choices hold only for the tool as the owner has seen it. So the action keeps the tool's
 //! description and schemas, and is paused while the server lists anything else.
 
-use frontdesk_core::conversation::{ActionCustomer, ActionOutcome};
+use frontdesk_conversation::{ActionCustomer, ActionOutcome};
 use frontdesk_core::setting_schema::{Format, MaxBytes};
 use frontdesk_core::shortened::Shortened;
 use schemars::JsonSchema;

@@ -7,7 +7,7 @@
 
 use super::config::ActionConfig;
 use super::tool::{MAX_ERROR_BYTES, has_value};
-use frontdesk_core::conversation::ActionKind;
+use frontdesk_conversation::ActionKind;
 use frontdesk_core::shortened::Shortened;
 use serde_json::{Value, json};
 

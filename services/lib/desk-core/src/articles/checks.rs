@@ -1,12 +1,12 @@
 //! Trims what people write into an article, and checks its limits.
 
 use super::{Article, ArticleText, MAX_ANSWER_BYTES};
+use frontdesk_conversation::content::text::fold_words;
 use frontdesk_core::ids::slug_problem;
 use frontdesk_core::problem;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::size_limits;
-use frontdesk_core::text::fold_words;
 
 const MAX_LINE_BYTES: usize = size_limits::ARTICLE_LINE.max;
 const MAX_LIST_LINES: usize = size_limits::ARTICLE_LIST.max;

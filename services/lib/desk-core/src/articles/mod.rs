@@ -17,9 +17,9 @@ pub use sections::{ArticleSection, SectionKey};
 pub(crate) use sections::{join_short_article, repeats_later_section};
 
 use crate::images::ImageId;
+use frontdesk_conversation::automation::queue_routes::matches_pattern;
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::language::Language;
-use frontdesk_core::queue_routes::matches_pattern;
 use frontdesk_core::size_limits;
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};

@@ -2,7 +2,7 @@
 //! loads anything from another server.
 
 use crate::html::{HtmlToken, STRUCK_MARK, read_tokens, tokens_to_text};
-use frontdesk_core::messages::parser::parse_within_limits;
+use frontdesk_conversation::content::messages::parser::parse_within_limits;
 use frontdesk_core::shortened::Shortened;
 use pulldown_cmark::{Alignment, Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd};
 use std::collections::BTreeMap;

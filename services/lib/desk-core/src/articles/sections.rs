@@ -3,8 +3,8 @@
 
 use super::render::{HeadingAnchors, choose_options, drop_comments};
 use super::{Article, ArticleText, MAX_ANSWER_BYTES};
-use frontdesk_core::messages::escape_markdown;
-use frontdesk_core::messages::parser::parse_within_limits;
+use frontdesk_conversation::content::messages::escape_markdown;
+use frontdesk_conversation::content::messages::parser::parse_within_limits;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::stable_hash::hash_bytes;
 use pulldown_cmark::{Event, LinkType, Tag, TagEnd};

@@ -9,7 +9,7 @@ use super::question_text::{
 use super::{AnswerPolicy, AssistantOutcome, Transcript, choose_answer_language, close_matches};
 use crate::article_matcher::{ArticleMatch, PROBABLE_CONFIDENCE, cut_matched_text};
 use crate::articles::{Article, ArticleSection, ArticleText, SectionKey};
-use frontdesk_core::conversation::{AssistantReply, CitedArticle};
+use frontdesk_conversation::{AssistantReply, CitedArticle};
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::shortened::Shortened;
 use std::collections::{BTreeMap, BTreeSet};

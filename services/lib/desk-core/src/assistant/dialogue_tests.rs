@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::articles::SectionKey;
-use frontdesk_core::conversation::{AssistantReply, CitedArticle, OfferedChoice};
+use frontdesk_conversation::{AssistantReply, CitedArticle, OfferedChoice};
 use frontdesk_core::ids::ArticleId;
 
 const ABROAD: &str = "We ship to Norway for €14. Parcels need seven days.";

@@ -4,8 +4,8 @@
 
 use super::{Transcript, TranscriptLine};
 use crate::article_matcher::{ArticleMatch, PROBABLE_CONFIDENCE};
-use frontdesk_core::conversation::{AssistantReply, OfferedChoice};
-use frontdesk_core::rules::texts::{BuiltInText, built_in_text};
+use frontdesk_conversation::automation::rules::texts::{BuiltInText, built_in_text};
+use frontdesk_conversation::{AssistantReply, OfferedChoice};
 use serde::{Deserialize, Serialize};
 
 const GO_AHEAD: BuiltInText = [

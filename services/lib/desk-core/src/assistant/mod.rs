@@ -35,7 +35,7 @@ use crate::article_matcher::{
     ArticleMatch, MIN_OFFER_CONFIDENCE, SURE_CONFIDENCE, cut_matched_text,
 };
 use crate::articles::{Article, ArticleText};
-use frontdesk_core::text::fold_words;
+use frontdesk_conversation::content::text::fold_words;
 use std::collections::BTreeSet;
 
 const MAX_MENU_ARTICLES: usize = 3;

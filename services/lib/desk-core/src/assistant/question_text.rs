@@ -4,7 +4,7 @@ use super::function_words::{
     ASPECTS, CONJUNCTIONS, NEGATIONS, OPENING_REFUSALS, QUESTION_OPENERS, REFERENCES, REFUSALS,
     WITHOUT_TOPIC,
 };
-use frontdesk_core::text::{is_unspaced, split_folded_words};
+use frontdesk_conversation::content::text::{is_unspaced, split_folded_words};
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 

@@ -1,11 +1,11 @@
 //! The part of a conversation that the assistant may read: what the customer and the assistant have
 //! said and done in this request. It must never hold a note or anything else that the staff wrote.
 
-use frontdesk_core::conversation::{
+use frontdesk_conversation::automation::model_usage::ModelUsage;
+use frontdesk_conversation::{
     ActionStage, AssistantReply, Event, EventBody, OfferedChoice, QuestionPart,
 };
 use frontdesk_core::ids::ArticleId;
-use frontdesk_core::model_usage::ModelUsage;
 use frontdesk_core::principal::ParticipantKind;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

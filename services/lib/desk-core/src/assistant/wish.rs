@@ -20,7 +20,7 @@ use super::question_text::{
 use super::{Transcript, TranscriptLine};
 use crate::actions::{ActionConfig, ActionKind, find_codes, find_long_codes};
 use crate::article_matcher::cut_matched_text;
-use frontdesk_core::text::{fold_words, split_folded_words};
+use frontdesk_conversation::content::text::{fold_words, split_folded_words};
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 

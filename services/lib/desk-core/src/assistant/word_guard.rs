@@ -2,7 +2,7 @@
 //! must never be trusted with meaning: a paraphrase or a wrong "yes" passes.
 
 use crate::articles::find_addresses;
-use frontdesk_core::text::{fold_words, is_unspaced};
+use frontdesk_conversation::content::text::{fold_words, is_unspaced};
 use serde_json::Value;
 use std::collections::BTreeSet;
 

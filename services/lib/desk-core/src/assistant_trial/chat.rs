@@ -3,14 +3,16 @@
 use super::{TrialOutcome, TrialReply, TrialScript};
 use crate::assistant::Transcript;
 use crate::site::SiteConfig;
-use frontdesk_core::conversation::{
-    ActionEnd, ActionOutcome, AskedQuestion, AssistantReply, AssistantReplyFacts, Command,
-    CommandError, Conversation, ConversationSummary, EndedAction, Event, EventBody, SignedCustomer,
-    StartRequest,
+use frontdesk_conversation::automation::rules::{
+    AnswerInput, AssistantSettings, RuleEngine, SiteRules,
 };
+use frontdesk_conversation::{
+    ActionEnd, ActionOutcome, AskedQuestion, AssistantReply, AssistantReplyFacts, Command,
+    Conversation, ConversationSummary, EndedAction, Event, EventBody, SignedCustomer, StartRequest,
+};
+use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::{ActionId, ClientMsgId, ConversationId, Seq};
 use frontdesk_core::principal::{Origin, Principal, ReadableQueues, UserRole};
-use frontdesk_core::rules::{AnswerInput, AssistantSettings, RuleEngine, SiteRules};
 use frontdesk_core::time::Timestamp;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

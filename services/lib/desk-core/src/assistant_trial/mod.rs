@@ -10,7 +10,7 @@ mod quoted_passages;
 pub use chat::TrialChat;
 pub use quoted_passages::QuotedPassages;
 
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     ActionCustomer, ActionEnd, ConversationSummary, Event, EventBody, QuestionPart,
 };
 use frontdesk_core::ids::ArticleId;

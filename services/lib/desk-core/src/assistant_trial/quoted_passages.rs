@@ -7,9 +7,9 @@
 
 use crate::articles::{Article, ArticleSection, ArticleText};
 use crate::sorted_questions::{AcceptedAnswer, PassageId};
+use frontdesk_conversation::content::text::fold_words;
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::shortened::Shortened;
-use frontdesk_core::text::fold_words;
 use std::collections::BTreeSet;
 
 /// Twenty of them leave room in a test.

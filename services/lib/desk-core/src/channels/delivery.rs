@@ -1,8 +1,6 @@
 //! Whether a message has arrived in a messenger. Each step is an event, so the journal is its store.
 
-use frontdesk_core::conversation::{
-    DeliveryAttempt, DeliveryContent, DeliveryState, MessengerPart,
-};
+use frontdesk_conversation::{DeliveryAttempt, DeliveryContent, DeliveryState, MessengerPart};
 use frontdesk_core::ids::{ClientMsgId, Seq};
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::time::Timestamp;

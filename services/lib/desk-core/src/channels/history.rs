@@ -2,9 +2,7 @@
 
 use super::parts::{QuestionButton, question_buttons};
 use super::{ChannelLimits, DeliveryRecord};
-use frontdesk_core::conversation::{
-    DeliveryReport, DeliveryState, Event, EventBody, MessageOrigin,
-};
+use frontdesk_conversation::{DeliveryReport, DeliveryState, Event, EventBody, MessageOrigin};
 use frontdesk_core::ids::{ClientMsgId, Seq};
 use frontdesk_core::time::Timestamp;
 

@@ -1,7 +1,7 @@
 //! Recognises STOP and START, and decides what a customer still gets after an opt-out.
 
 use super::{ChannelHistory, ChannelLimits};
-use frontdesk_core::conversation::EventBody;
+use frontdesk_conversation::EventBody;
 use serde::{Deserialize, Serialize};
 
 /// In lower case, without spaces and punctuation.

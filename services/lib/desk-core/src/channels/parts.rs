@@ -1,10 +1,10 @@
 //! Cuts answers into the parts that a platform takes. The same messages always give the same parts.
 
 use super::ChannelLimits;
-use frontdesk_core::conversation::{Attachment, Event, EventBody, MessageSource};
+use frontdesk_conversation::automation::rules::QuestionKind;
+use frontdesk_conversation::content::messages::markdown_to_text;
+use frontdesk_conversation::{Attachment, Event, EventBody, MessageSource};
 use frontdesk_core::ids::Seq;
-use frontdesk_core::messages::markdown_to_text;
-use frontdesk_core::rules::QuestionKind;
 
 /// Leaves 140 bytes for the public URL.
 const ACTION_LINK_BYTES: usize = 250;

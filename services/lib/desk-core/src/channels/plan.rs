@@ -2,8 +2,8 @@
 //! so a retry repeats no earlier part.
 
 use super::{CHANNEL_PATIENCE, ChannelHistory, DeliveryRecord, PlannedPartContent};
-use frontdesk_core::conversation::DeliveryState::{Failed, Overdue, Sending, Sent, Waiting};
-use frontdesk_core::conversation::{Event, EventBody, SENDING_PATIENCE};
+use frontdesk_conversation::DeliveryState::{Failed, Overdue, Sending, Sent, Waiting};
+use frontdesk_conversation::{Event, EventBody, SENDING_PATIENCE};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::time::Timestamp;
 

@@ -1,6 +1,6 @@
 //! The domains that a company may have. A public mail provider must never be one.
 
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::problem;
 use frontdesk_core::problem::Problem;
 use url::Host;

@@ -8,8 +8,8 @@ pub use domains::parse_company_domain;
 
 use crate::customers::{CustomerAttribute, CustomerRecord};
 use domains::is_public_domain;
+use frontdesk_conversation::MAX_ATTRIBUTE_KEY_BYTES;
 use frontdesk_core::addresses::{EMAIL_CHANNEL, SenderCheck};
-use frontdesk_core::conversation::MAX_ATTRIBUTE_KEY_BYTES;
 use frontdesk_core::ids::{CompanyId, PriorityId};
 use frontdesk_core::size_limits;
 use frontdesk_core::visitor_ids::derive_uuid;

@@ -3,7 +3,7 @@
 use super::fixtures::alarms::{check_timers_at, lose_visitor, timed_rule};
 use super::*;
 use crate::inbox_assignment::InboxAssigner;
-use frontdesk_core::rules::{RuleEngine, RuleTrigger};
+use frontdesk_conversation::automation::rules::{RuleEngine, RuleTrigger};
 
 #[test]
 fn new_rule_reaches_a_conversation_that_waits_in_the_inbox() {

@@ -5,7 +5,7 @@ use super::fixtures::channels::received_email;
 use super::fixtures::questions::{due_actions, is_queued};
 use super::*;
 use crate::customers::VerifiedCustomer;
-use frontdesk_core::rules::RuleTrigger;
+use frontdesk_conversation::automation::rules::RuleTrigger;
 
 #[test]
 fn confirmed_answer_resolves_the_chat_and_a_reopening_gets_a_person() {

@@ -11,18 +11,18 @@ use crate::attention::{
 };
 use crate::test_support::waiting_request;
 use crate::voice_calls::{VoiceCallReport, VoiceCallState};
+use frontdesk_conversation::queue::{
+    DueAction, ObservedConversation, OfferState, QueueAlarmSettings, QueueLimits,
+};
+use frontdesk_conversation::queue_config::QueueConfig;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::ConnectionId;
-use frontdesk_core::presence::{
+use frontdesk_core::silence::{RECONNECT_TIME, Reachability, ReachabilityTracker, SilenceTimer};
+use frontdesk_core::time::Millis;
+use frontdesk_presence_core::{
     AgentKey, AgentProfile, AgentStatus, GracePlan, GraceRenewal, NodeRole, PresenceAction,
     PresenceCommand, PresenceState, RequestId,
 };
-use frontdesk_core::queue::{
-    DueAction, ObservedConversation, OfferState, QueueAlarmSettings, QueueLimits,
-};
-use frontdesk_core::queue_config::QueueConfig;
-use frontdesk_core::silence::{RECONNECT_TIME, Reachability, ReachabilityTracker, SilenceTimer};
-use frontdesk_core::time::Millis;
 use strum::IntoEnumIterator as _;
 
 /// The second in which every silence begins.

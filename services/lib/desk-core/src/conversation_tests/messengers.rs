@@ -4,8 +4,8 @@ use super::fixtures::assistant::assistant_answer;
 use super::fixtures::messengers::{reply, start, write};
 use super::*;
 use crate::channels::*;
+use frontdesk_conversation::automation::rules::RuleTrigger;
 use frontdesk_core::ids::Seq;
-use frontdesk_core::rules::RuleTrigger;
 use frontdesk_core::time::Millis;
 
 const COUNTED: ChannelLimits = ChannelLimits {

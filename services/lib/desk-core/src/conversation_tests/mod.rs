@@ -1,7 +1,7 @@
 //! Tests that lead a real conversation, and check what the desk's rules make of it.
 
 #[allow(dead_code, unused_imports, reason = "the tests of the engine use the rest")]
-#[path = "../../../core/src/conversation/tests/fixtures/mod.rs"]
+#[path = "../../../conversation/src/chat/tests/fixtures/mod.rs"]
 mod fixtures;
 
 mod absent_visitors;
@@ -30,8 +30,8 @@ use crate::statistics::{
     CountStatistic, Dimension, DurationStatistic, FigureCounter, StatisticsRow, StatisticsTable,
 };
 use fixtures::*;
-use frontdesk_core::engine_config::EngineConfig;
-use frontdesk_core::rules::SiteRules;
+use frontdesk_conversation::automation::rules::SiteRules;
+use frontdesk_conversation::engine_config::EngineConfig;
 
 fn desk_site(site: EngineConfig) -> SiteConfig {
     let EngineConfig { id, queues, default_queue, routes, calendars, rules, .. } = site;

@@ -8,7 +8,7 @@ use crate::push_plan::{PushOccasion, PushPlan, PushPlanner};
 use crate::site::SiteConfig;
 use crate::test_support::agent_view;
 use crate::work_alerts::{AlertKind, current_alert};
-use frontdesk_core::presence::{AgentStatus, AgentView};
+use frontdesk_presence_core::{AgentStatus, AgentView};
 
 /// Ann is connected if she has a status.
 fn plan_at(secs: u64, chat: &Conversation, events: &[Event], ann: Option<AgentStatus>) -> PushPlan {

@@ -2,7 +2,7 @@
 
 use super::fixtures::questions::chat_in_quick_replies;
 use super::*;
-use frontdesk_core::rules::RuleTrigger;
+use frontdesk_conversation::automation::rules::RuleTrigger;
 
 #[test]
 fn only_the_chosen_button_is_searchable() {

@@ -3,7 +3,7 @@
 use super::fixtures::reactions::{late_rule, tag_action};
 use super::*;
 use crate::rule_replay::RuleReplay;
-use frontdesk_core::rules::{NumberRange, ResolvingSide, Rule, RuleTrigger};
+use frontdesk_conversation::automation::rules::{NumberRange, ResolvingSide, Rule, RuleTrigger};
 
 #[test]
 fn macro_runs_once_in_the_name_of_the_agent() {

@@ -7,9 +7,9 @@ use super::fixtures::readers::{
 use super::*;
 use crate::customers::{CustomerRecord, find_doubtful_sender};
 use crate::email::transcript::decide_transcript_request;
+use frontdesk_conversation::automation::rules::QuestionKind;
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, Verification};
 use frontdesk_core::ids::{CustomerId, Seq};
-use frontdesk_core::rules::QuestionKind;
 use frontdesk_core::time::Timestamp;
 use proptest::prelude::*;
 use proptest::sample::select;

@@ -4,7 +4,7 @@ use super::fixtures::assistant::assistant_answer;
 use super::fixtures::random_rules::any_rules;
 use super::*;
 use crate::rule_replay::RuleReplay;
-use frontdesk_core::rules::{MAX_RULES_PER_CAUSE, RuleTrigger};
+use frontdesk_conversation::automation::rules::{MAX_RULES_PER_CAUSE, RuleTrigger};
 use proptest::prelude::*;
 
 /// A step that fits the state more often than a random command does.

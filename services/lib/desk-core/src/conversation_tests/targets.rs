@@ -4,9 +4,9 @@ use super::fixtures::targets::{answer_as_ann, chat_with_targets, due_secs};
 use super::*;
 use crate::inbox_assignment::InboxAssigner;
 use crate::notifications::{NotificationKind, plan_notifications};
-use frontdesk_core::opening_hours::OpeningHours;
-use frontdesk_core::queue_config::QueueConfig;
-use frontdesk_core::tickets::{Target, TicketSettings};
+use frontdesk_conversation::opening_hours::OpeningHours;
+use frontdesk_conversation::queue_config::QueueConfig;
+use frontdesk_conversation::tickets::{Target, TicketSettings};
 use frontdesk_core::time::Millis;
 
 #[test]

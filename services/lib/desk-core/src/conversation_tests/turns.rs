@@ -2,7 +2,7 @@
 
 use super::fixtures::turns::question_for_ann;
 use super::*;
-use frontdesk_core::rules::RuleTrigger;
+use frontdesk_conversation::automation::rules::RuleTrigger;
 
 #[test]
 fn only_a_wish_in_the_comment_of_a_widget_survey_reopens() {

@@ -1,6 +1,6 @@
 //! Asks Shopify's Admin API for a customer's orders, and words its answer for cards and look-ups.
 
-use frontdesk_core::localized_text::LocalizedText;
+use frontdesk_conversation::content::localized_text::LocalizedText;
 use jiff::tz::Offset;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

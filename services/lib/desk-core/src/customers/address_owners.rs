@@ -1,8 +1,8 @@
 //! Finds the current owner of an address that has changed hands.
 
 use super::facts::CustomerFacts;
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::addresses::ClaimedAddress;
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::{address_key, later_owner_id};

@@ -1,10 +1,10 @@
 //! Finds messages whose author may be another person than the conversation's customer. A block or
 //! an export must not take one for the other.
 
-use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     ConversationSummary, Event, EventBody, MessageOrigin, OPENING_MESSAGE_SEQ,
 };
+use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::principal::ParticipantKind;
 
 /// The sender that the conversation names, if blocking its visitor could shut out another person.

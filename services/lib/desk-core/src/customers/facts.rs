@@ -1,7 +1,7 @@
 //! The facts that one conversation has about its customer.
 
+use frontdesk_conversation::{ConversationSummary, Event, EventBody, is_messenger};
 use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::conversation::{ConversationSummary, Event, EventBody, is_messenger};
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::is_derived_uuid;

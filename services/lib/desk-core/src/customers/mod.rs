@@ -22,12 +22,12 @@ mod releases;
 pub use address_owners::{AccountEmail, AddressReleases};
 pub use authorship::{find_doubtful_sender, may_belong_to_address_owner};
 pub use facts::CustomerFacts;
-pub use frontdesk_core::conversation::VerifiedCustomer;
+pub use frontdesk_conversation::VerifiedCustomer;
 
-use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, SenderCheck, VerifiedAddress};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     ConversationSummary, MAX_ATTRIBUTE_KEY_BYTES, MAX_EMAIL_BYTES, MAX_NAME_CHARS, MAX_PHONE_BYTES,
 };
+use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, SenderCheck, VerifiedAddress};
 use frontdesk_core::ids::{CompanyId, CustomerId, SiteId, VisitorId};
 use frontdesk_core::size_limits;
 use frontdesk_core::time::Timestamp;

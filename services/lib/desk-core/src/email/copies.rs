@@ -1,7 +1,7 @@
 //! Lists of addresses in Cc, as the events of a conversation have them.
 
-use frontdesk_core::conversation::{Event, EventBody};
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::{Event, EventBody};
 
 /// Whether the staff has taken this address out of Cc in the `later` events of a reply.
 pub fn was_removed_from_copy<'e>(

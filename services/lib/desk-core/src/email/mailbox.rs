@@ -2,7 +2,7 @@
 
 use crate::health::HealthSubject;
 use core::net::IpAddr;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};

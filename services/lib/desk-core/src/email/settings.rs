@@ -1,8 +1,8 @@
 //! The section `email` of a site's configuration. Mail servers are not part of it.
 
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::content::localized_text::LocalizedText;
 use frontdesk_core::ids::QueueId;
-use frontdesk_core::localized_text::LocalizedText;
 use frontdesk_core::setting_schema::{DurationText, Format, MapKeys, MaxBytes};
 use frontdesk_core::time::Millis;
 use schemars::JsonSchema;

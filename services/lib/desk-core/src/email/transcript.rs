@@ -1,8 +1,9 @@
 //! Requests to email a transcript. The gateway records each as an event, and the courier sends
 //! the email.
 
-use frontdesk_core::conversation::{Command, CommandError, ConversationSummary, Event, EventBody};
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::{Command, ConversationSummary, Event, EventBody};
+use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::principal::{Participant, UserRole};
 use frontdesk_core::rejection;

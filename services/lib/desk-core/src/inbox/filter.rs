@@ -4,7 +4,7 @@ use super::{
     AgentHash, FIRST_RATING_BIT, HAS_DUE_TIME, HAS_PRIORITY, IS_COVERED, ListFact, ListTerm,
     ListedPhase, flags_of_terms,
 };
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, CompanyId, QueueId, VisitorId};
 use frontdesk_core::principal::{Principal, ReadableQueues};
 use frontdesk_core::time::Timestamp;
@@ -58,7 +58,7 @@ impl InboxReader {
     }
 
     pub fn takes_part(&self, summary: &ConversationSummary) -> bool {
-        self.queues.count_as_own(self.agent, summary)
+        summary.counts_as_own(self.agent, &self.queues)
     }
 
     pub fn may_list(&self, audience: &ListAudience) -> bool {

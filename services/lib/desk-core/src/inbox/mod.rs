@@ -15,12 +15,10 @@ pub use index::{ListChanges, ListCursor, ListIndex, OpenList, RowSlice};
 pub use row_conditions::{IndexedRow, LAST_SORT_VALUE, ListPosition, ListSorting, RankedRow};
 
 use crate::work_alerts::{AlertKind, current_alert};
-use frontdesk_core::conversation::{
-    ConversationPhase, ConversationSummary, LinkedSummaries, Outcome,
-};
+use frontdesk_conversation::content::text::normalize_tag;
+use frontdesk_conversation::{ConversationPhase, ConversationSummary, LinkedSummaries, Outcome};
 use frontdesk_core::ids::{AgentId, CompanyId, ConversationId, QueueId, Seq, VisitorId};
 use frontdesk_core::stable_hash::hash_bytes;
-use frontdesk_core::text::normalize_tag;
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;

@@ -2,7 +2,7 @@
 
 use super::{AgentHash, InboxFilter, ListFact, ListTerm, ListedPhase, TERM_HASHES};
 use crate::work_alerts::AlertKind;
-use frontdesk_core::conversation::NO_TIMER;
+use frontdesk_conversation::NO_TIMER;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};

@@ -4,9 +4,9 @@
 use crate::planning::simulator::SimulatedAgent;
 use crate::site::SiteConfig;
 use crate::statistics::merge_close_ranges;
-use frontdesk_core::opening_hours::{OpeningHours, OpeningState};
-use frontdesk_core::presence::AgentProfile;
+use frontdesk_conversation::opening_hours::{OpeningHours, OpeningState};
 use frontdesk_core::time::{Millis, TimeRange, Timestamp};
+use frontdesk_presence_core::AgentProfile;
 
 /// An agent who works during the opening hours of its queues, within a period.
 pub(super) fn simulated_agent_from_opening_hours(

@@ -7,13 +7,13 @@ use super::simulator::{
 };
 use crate::site::SiteConfig;
 use crate::statistics::{AgentActivity, AgentConcurrency};
-use frontdesk_core::conversation_record::{ConversationRecord, Episode, EpisodeStart};
+use frontdesk_conversation::automation::queue_routes;
+use frontdesk_conversation::automation::queue_routes::VisitContext;
+use frontdesk_conversation::conversation_record::{ConversationRecord, Episode, EpisodeStart};
+use frontdesk_conversation::queue_config::QueueConfig;
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
-use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::queue_config::QueueConfig;
-use frontdesk_core::queue_routes;
-use frontdesk_core::queue_routes::VisitContext;
 use frontdesk_core::time::TimeRange;
+use frontdesk_presence_core::AgentProfile;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The episodes of each conversation, each with its queue in the simulation.

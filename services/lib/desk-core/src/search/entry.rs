@@ -2,7 +2,7 @@
 
 use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{MinPrefixChars, for_each_indexed_word};
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Event, EventBody};
+use frontdesk_conversation::{ConversationPhase, ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};

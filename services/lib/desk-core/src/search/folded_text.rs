@@ -1,6 +1,6 @@
 //! A text without case and accents, whose characters remember their places in the original.
 
-use frontdesk_core::text::fold_char;
+use frontdesk_conversation::content::text::fold_char;
 use std::ops::Range;
 use unicode_normalization::char::is_combining_mark;
 

@@ -6,7 +6,7 @@
 //! are the same with and without the code of a country.
 
 use super::folded_text::{FoldedChar, bytes_of, is_word_char, values};
-use frontdesk_core::text::is_unspaced;
+use frontdesk_conversation::content::text::is_unspaced;
 use std::ops::{Range, RangeInclusive};
 
 /// As in `1,299`.

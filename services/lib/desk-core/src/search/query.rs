@@ -3,7 +3,7 @@
 use super::entry::{IndexEntry, IndexPosition, SearchedState};
 use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{other_spellings, searched_stems, searched_words};
-use frontdesk_core::email_address::is_address_text;
+use frontdesk_conversation::content::email_address::is_address_text;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId, VisitorId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::time::Timestamp;

@@ -56,7 +56,11 @@ impl Term {
     }
 
     pub(super) fn of_tag(site: &SiteId, tag: &str) -> Self {
-        Self::of_value(site, TermKind::Tag, frontdesk_core::text::fold_words(tag.trim()))
+        Self::of_value(
+            site,
+            TermKind::Tag,
+            frontdesk_conversation::content::text::fold_words(tag.trim()),
+        )
     }
 
     /// Whether the term stays true whatever happens to the conversation later.

@@ -4,9 +4,9 @@
 use super::endings::strip_ending;
 use super::folded_text::{FoldedChar, bytes_of, fold_text, is_word_char, values};
 use super::numbers::find_numbers;
-use frontdesk_core::email_address::is_address_text;
-use frontdesk_core::text::is_unspaced;
-use frontdesk_core::words::{find_emoji, for_each_code, join_searched_codes};
+use frontdesk_conversation::content::email_address::is_address_text;
+use frontdesk_conversation::content::text::is_unspaced;
+use frontdesk_conversation::content::words::{find_emoji, for_each_code, join_searched_codes};
 use std::ops::Range;
 
 /// Only the beginning of a longer word counts.

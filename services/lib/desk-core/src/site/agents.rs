@@ -2,17 +2,17 @@
 
 use crate::identity::open_sign_ins::{OpenSignIns, TokenOrigin};
 use crate::identity::password_link::PasswordLinkRecord;
-use frontdesk_core::conversation::{MAX_EMAIL_BYTES, MAX_NAME_CHARS};
+use frontdesk_conversation::{MAX_EMAIL_BYTES, MAX_NAME_CHARS};
 use frontdesk_core::ids::{AgentId, QueueId, SiteId};
 use frontdesk_core::language::Language;
-use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::presence::limits::{MAX_AGENT_LANGUAGES, MAX_CAPACITY};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::problem;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::setting_schema::Format;
-use frontdesk_core::skills::Skills;
 use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::AgentProfile;
+use frontdesk_presence_core::limits::{MAX_AGENT_LANGUAGES, MAX_CAPACITY};
+use frontdesk_presence_core::skills::Skills;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -31,19 +31,19 @@ use crate::site::agents::AgentSettings;
 use crate::site::privacy::PrivacySettings;
 use crate::site::widget::WidgetSettings;
 use crate::webhooks::{MAX_WEBHOOKS, WebhookConfig};
-use frontdesk_core::conversation::Attachment;
-use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::engine_config::EngineConfig;
+use frontdesk_conversation::Attachment;
+use frontdesk_conversation::automation::queue_routes::{MAX_ROUTES, QueueRoute};
+use frontdesk_conversation::automation::rules::{ReplyLimit, ReplyLimits, SiteRules};
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::engine_config::EngineConfig;
+use frontdesk_conversation::opening_hours::{CalendarList, NamedTimeZone, OpeningHours};
+use frontdesk_conversation::queue_config::QueueConfig;
+use frontdesk_conversation::tickets::TicketSettings;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AttachmentId, CalendarId, ConversationId, QueueId, SiteId};
 use frontdesk_core::language::Language;
-use frontdesk_core::opening_hours::{CalendarList, NamedTimeZone, OpeningHours};
 use frontdesk_core::protocol_limits::MAX_SNOOZE_TIME;
-use frontdesk_core::queue_config::QueueConfig;
-use frontdesk_core::queue_routes::{MAX_ROUTES, QueueRoute};
-use frontdesk_core::rules::{ReplyLimit, ReplyLimits, SiteRules};
 use frontdesk_core::setting_schema::{Format, MapKeys};
-use frontdesk_core::tickets::TicketSettings;
 use frontdesk_core::time::{Millis, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -244,7 +244,7 @@ impl SiteConfig {
             return DataFormat::SECOND;
         }
         // Version 0.1 counts canned replies as rules, and would reject every later change.
-        if self.rules.rules.len() > frontdesk_core::rules::MAX_RULES {
+        if self.rules.rules.len() > frontdesk_conversation::automation::rules::MAX_RULES {
             return DataFormat::SECOND;
         }
         DataFormat::FIRST
@@ -367,7 +367,7 @@ impl SiteConfig {
             && self.email.addresses.iter().all(|listed| has_server(&listed.address))
     }
 
-    frontdesk_core::queue_lookups!();
+    frontdesk_conversation::queue_lookups!();
 }
 
 /// An uploaded file. Its bytes are in the attachment store.

@@ -1,8 +1,8 @@
 //! The data that a site accepts from its visitors, how long it keeps them, and the text to which
 //! visitors agree.
 
-use frontdesk_core::conversation::{ConversationSummary, MAX_CONSENT_VERSION_BYTES};
-use frontdesk_core::localized_text::LocalizedText;
+use frontdesk_conversation::content::localized_text::LocalizedText;
+use frontdesk_conversation::{ConversationSummary, MAX_CONSENT_VERSION_BYTES};
 use frontdesk_core::setting_schema::text_forms::OptionalDuration;
 use frontdesk_core::setting_schema::{Format, MaxBytes};
 use frontdesk_core::time::{Millis, Timestamp};

@@ -3,7 +3,7 @@
 
 use super::SiteConfig;
 use super::agents::AgentAccount;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::principal::{Principal, ReadableQueues};
 
 impl AgentAccount {

@@ -2,14 +2,14 @@
 
 use super::agents::AgentAccount;
 use super::{QueueConfig, SiteConfig};
+use frontdesk_conversation::automation::queue_routes::VisitContext;
+use frontdesk_conversation::automation::rules::RuleAction;
+use frontdesk_conversation::automation::rules::conditions::{RuleCause, RuleFacts};
+use frontdesk_conversation::opening_hours::OpeningState;
+use frontdesk_conversation::queue::UnservedPolicy;
 use frontdesk_core::ids::QueueId;
-use frontdesk_core::opening_hours::OpeningState;
-use frontdesk_core::presence::{AgentStatus, AgentView};
-use frontdesk_core::queue::UnservedPolicy;
-use frontdesk_core::queue_routes::VisitContext;
-use frontdesk_core::rules::RuleAction;
-use frontdesk_core::rules::conditions::{RuleCause, RuleFacts};
 use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::{AgentStatus, AgentView};
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

@@ -2,7 +2,7 @@
 //! their actions. An agent counts as present from one action to the next, unless `ABSENT_AFTER` or
 //! more lies between them. Time before the first action and longer idle times are not counted.
 
-use frontdesk_core::conversation_record::{Episode, RecordedOfferOutcome};
+use frontdesk_conversation::conversation_record::{Episode, RecordedOfferOutcome};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::time::{Millis, TimeRange, Timestamp};
 use std::collections::BTreeMap;

@@ -9,7 +9,7 @@ use super::dimension::Dimension;
 use super::periods::SumPeriod;
 use crate::inbox::ListTerm;
 use crate::site::SiteConfig;
-use frontdesk_core::conversation::Event;
+use frontdesk_conversation::Event;
 use frontdesk_core::ids::{AgentId, QueueId, Seq};
 use frontdesk_core::time::{Millis, TimeRange, Timestamp};
 use std::collections::BTreeMap;

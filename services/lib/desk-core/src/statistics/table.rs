@@ -4,7 +4,7 @@ use super::cells::{CellValues, read_chunk, values_in_key, write_key_part};
 use super::dimension::Dimension;
 use super::row::{StatisticsRow, copy_new_counts};
 use crate::inbox::ListTerm;
-use frontdesk_core::opening_hours::TIME_ZONES;
+use frontdesk_conversation::opening_hours::TIME_ZONES;
 use frontdesk_core::time::{Millis, Timestamp};
 use jiff::tz::TimeZone;
 use std::collections::{BTreeMap, HashMap};

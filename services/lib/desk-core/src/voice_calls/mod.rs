@@ -5,7 +5,7 @@
 mod tests;
 
 use crate::identity::open_sign_ins::TokenOrigin;
-use frontdesk_core::conversation::Command;
+use frontdesk_conversation::Command;
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, SiteId};
 use frontdesk_core::silence::{Reachability, SilenceTimer};
 use frontdesk_core::time::{Millis, Timestamp};

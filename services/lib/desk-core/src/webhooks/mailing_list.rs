@@ -2,9 +2,9 @@
 
 use super::WebhookConfig;
 use crate::customers::VerifiedCustomer;
-use frontdesk_core::conversation::{ConversationSummary, Event, EventBody, QuestionPart};
+use frontdesk_conversation::automation::rules::AGREEING_CHOICE;
+use frontdesk_conversation::{ConversationSummary, Event, EventBody, QuestionPart};
 use frontdesk_core::principal::ParticipantKind;
-use frontdesk_core::rules::AGREEING_CHOICE;
 
 impl WebhookConfig {
     /// Whether the customer agrees. `None` unless the event answers the webhook's question.

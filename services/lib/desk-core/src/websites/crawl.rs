@@ -8,8 +8,8 @@ use super::pages::{count_distinct_texts, drop_duplicates};
 use super::{
     CrawlLine, CrawlReport, CrawledPage, PageOutcome, WebFailure, WebResource, WebResourceKind,
 };
+use frontdesk_conversation::automation::queue_routes::matches_pattern;
 use frontdesk_core::ids::ArticleId;
-use frontdesk_core::queue_routes::matches_pattern;
 use frontdesk_core::time::{Millis, Timestamp};
 use std::collections::{BTreeSet, VecDeque};
 use texting_robots::Robot;

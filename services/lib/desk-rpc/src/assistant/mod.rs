@@ -4,7 +4,6 @@ pub mod trials;
 
 use bytes::Bytes;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::presence::NodeRole;
 use frontdesk_core::rejection;
 use frontdesk_desk_core::article_matcher::{ArticleMatch, FoundSections};
 use frontdesk_desk_core::assistant::MessageReading;
@@ -12,6 +11,7 @@ use frontdesk_desk_core::models::{
     BuiltInModelStatus, ChatAnswer, ChatPrompt, ModelAccess, ModelJob,
 };
 use frontdesk_desk_core::sorted_questions::Accuracy;
+use frontdesk_presence_core::NodeRole;
 use frontdesk_rpc::calls::{CallRoute, CallTarget, JsonCallSender, RpcMethod, ToCluster};
 use frontdesk_rpc::{ApiError, role_calls};
 use serde::de::DeserializeOwned;

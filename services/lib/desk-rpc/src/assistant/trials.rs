@@ -1,6 +1,6 @@
 //! The RPC by which the desk lets the courier play a test of the assistant.
 
-use frontdesk_rpc::api::courier::any_courier_route;
+use frontdesk_conversation_rpc::api::courier::any_courier_route;
 use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 

@@ -1,12 +1,12 @@
 //! The records of customers and companies, for the staff.
 
+use frontdesk_conversation_proto::customer_address_to_proto;
 use frontdesk_desk_core::companies::CompanyRecord;
 use frontdesk_desk_core::content_version::content_version;
 use frontdesk_desk_core::customers::{CustomerAttribute, CustomerRecord};
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::customer_attribute::Value;
-use frontdesk_proto::wire::people::customer_address_to_proto;
 use std::collections::BTreeMap;
 
 fn typed_attributes_to_proto(

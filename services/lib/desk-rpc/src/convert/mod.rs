@@ -6,13 +6,13 @@ pub mod customer;
 pub mod enums;
 
 use crate::people::PasswordLinkWithAccount;
-use frontdesk_core::presence::AgentView;
+use frontdesk_conversation_rpc::api::queueing::QueueView;
+use frontdesk_conversation_rpc::api::routing::RoutingExplanation;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::password_link::LinkPurpose;
+use frontdesk_presence_core::AgentView;
 use frontdesk_proto::convert::{millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
-use frontdesk_rpc::api::queueing::QueueView;
-use frontdesk_rpc::api::routing::RoutingExplanation;
 use std::collections::HashMap;
 use std::sync::Arc;
 

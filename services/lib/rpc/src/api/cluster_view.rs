@@ -3,7 +3,7 @@
 
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId};
-use frontdesk_core::presence::{ClusterNode, GroupIdentity, NodeRole, RoleShard, ShardPlacement};
+use frontdesk_presence_core::{ClusterNode, GroupIdentity, NodeRole, RoleShard, ShardPlacement};
 use std::collections::BTreeMap;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

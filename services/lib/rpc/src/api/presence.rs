@@ -7,11 +7,11 @@ use crate::calls::{TracedMethod, trace_direct_call};
 use crate::deadline::{WithDeadlines, with_deadline};
 use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId, NodeId, SiteId};
-use frontdesk_core::presence::{
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::{
     AgentKey, AgentProfile, AgentQueueLimit, AgentStatus, AgentView, PresenceAction,
     PresenceRejection, PresenceReply,
 };
-use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::RoleRequest as _;
 use frontdesk_proto::internal::ProposeActionRequest;
 use std::sync::Arc;

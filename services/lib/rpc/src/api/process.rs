@@ -4,8 +4,8 @@ use crate::calls::{CallRoute, ToProcess};
 use crate::role_calls;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::FoundingProgress;
 use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::FoundingProgress;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

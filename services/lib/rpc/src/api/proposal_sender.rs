@@ -2,7 +2,7 @@
 
 use super::voter::{PresenceProposal, Voter};
 use crate::ApiError;
-use frontdesk_core::presence::{PresenceAction, PresenceReply, RequestId};
+use frontdesk_presence_core::{PresenceAction, PresenceReply, RequestId};
 use frontdesk_runtime::CallGatherer;
 use frontdesk_telemetry::traces::current_trace_context;
 use std::sync::Arc;

@@ -5,11 +5,11 @@ use crate::ApiError;
 use async_trait::async_trait;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{NodeId, SiteId};
-use frontdesk_core::presence::{
+use frontdesk_core::time::Timestamp;
+use frontdesk_presence_core::{
     AgentDelta, AgentKey, AgentView, ClusterNode, GroupIdentity, PresenceAction, PresenceReply,
     RequestId, RoleShard, ShardPlacement,
 };
-use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use tokio::sync::mpsc;

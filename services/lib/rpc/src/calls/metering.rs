@@ -37,7 +37,7 @@ pub struct CallMeters {
 
 /// The way that the transport has chosen for a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum CallPath {
+pub enum CallPath {
     InProcess,
     Network,
 }
@@ -63,10 +63,7 @@ impl CallMeters {
     }
 
     /// For a call that is on its way when `send` returns. The caller finishes the timer.
-    pub(crate) fn measure_sending<T>(
-        self,
-        send: impl FnOnce() -> T,
-    ) -> (T, Option<OperationTimer>) {
+    pub fn measure_sending<T>(self, send: impl FnOnce() -> T) -> (T, Option<OperationTimer>) {
         MEASURED_CALL.sync_scope(self.start_call(), || (send(), take_timer()))
     }
 
@@ -94,7 +91,7 @@ fn take_timer() -> Option<OperationTimer> {
 
 /// Returns false if nothing measures the running call. A call counts as remote if any of its
 /// attempts has left the process.
-pub(crate) fn report_call_path(path: CallPath) -> bool {
+pub fn report_call_path(path: CallPath) -> bool {
     let is_measured = MEASURED_CALL.try_with(|call| {
         let Some((meters, timer)) = &mut *call.borrow_mut() else { return false };
         if path == CallPath::Network {
@@ -106,7 +103,7 @@ pub(crate) fn report_call_path(path: CallPath) -> bool {
 }
 
 /// Like `report_call_path`, but returns a timer for a call that has none yet.
-pub(crate) fn begin_attempt(method: RpcMethod, path: CallPath) -> Option<OperationTimer> {
+pub fn begin_attempt(method: RpcMethod, path: CallPath) -> Option<OperationTimer> {
     let is_measured = report_call_path(path);
     (!is_measured).then(|| CallMeters::of_method(method).meter_of_path(path).start_timer())
 }
@@ -116,7 +113,7 @@ pub(super) fn apart_from_caller<F: Future>(answering: F) -> impl Future<Output =
     MEASURED_CALL.scope(RefCell::new(None), answering)
 }
 
-pub(crate) fn finish_timer<T>(timer: Option<OperationTimer>, answer: &Result<T, ApiError>) {
+pub fn finish_timer<T>(timer: Option<OperationTimer>, answer: &Result<T, ApiError>) {
     if let Some(timer) = timer {
         timer.finish(outcome_of_answer(answer));
     }

@@ -31,7 +31,7 @@ impl RpcMethod {
         Self { service, name, encoding: CallEncoding::Json }
     }
 
-    pub(crate) const fn of_request<R: RoleRequest>() -> Self {
+    pub const fn of_request<R: RoleRequest>() -> Self {
         let encoding = CallEncoding::Protobuf { path: R::PATH, batch_field: R::BATCH_FIELD };
         Self { service: R::SERVICE, name: R::NAME, encoding }
     }

@@ -60,7 +60,7 @@ impl ProcessChannel {
         Self(ProcessWay::OwnProcess(own_routes))
     }
 
-    pub(crate) fn path(&self) -> CallPath {
+    pub fn path(&self) -> CallPath {
         match self.0 {
             ProcessWay::Network(_) => CallPath::Network,
             ProcessWay::OwnProcess(_) => CallPath::InProcess,

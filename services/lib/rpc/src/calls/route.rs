@@ -2,7 +2,7 @@
 
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_core::presence::NodeRole;
+use frontdesk_presence_core::NodeRole;
 use std::time::Duration;
 
 /// Covers all attempts of a call.

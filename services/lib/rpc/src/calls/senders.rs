@@ -23,7 +23,7 @@ pub trait CallSender {
     ) -> EncodedAnswerFuture<'_>;
 }
 
-pub(crate) async fn send_protobuf_call<R: RoleRequest, O, A: Wire<R::Response, O>>(
+pub async fn send_protobuf_call<R: RoleRequest, O, A: Wire<R::Response, O>>(
     sender: &impl CallSender,
     route: CallRoute,
     request: R,

@@ -75,7 +75,7 @@ impl ChannelPool {
         self.own_address.get_or_init(|| address);
     }
 
-    pub(crate) fn is_own_address(&self, address: &str) -> bool {
+    pub fn is_own_address(&self, address: &str) -> bool {
         self.own_address.get().is_some_and(|own| **own == *address)
     }
 
@@ -105,7 +105,7 @@ impl ChannelPool {
     }
 
     /// Sends a call to `host:port`, without repeating it.
-    pub(crate) async fn call_process(
+    pub async fn call_process(
         &self,
         address: &str,
         method: RpcMethod,

@@ -7,7 +7,7 @@ use crate::api::presence::PresenceChange;
 use crate::api::voter::ClusterUpdate;
 use crate::calls::{ProcessChannel, receive_updates};
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::presence::{AgentDelta, AgentView};
+use frontdesk_presence_core::{AgentDelta, AgentView};
 use frontdesk_proto::ApiError;
 use frontdesk_proto::internal::WatchClusterRequest;
 use frontdesk_proto::internal::presence_service_client::PresenceServiceClient;

@@ -8,7 +8,7 @@ use crate::api::voter::Voter as _;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::{
+use frontdesk_presence_core::{
     NodeRole, PresenceAction, PresenceRejection, PresenceReply, RequestId,
 };
 use frontdesk_proto::ApiError;

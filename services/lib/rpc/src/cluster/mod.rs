@@ -24,7 +24,6 @@
 //!   was lost with them scans the conversations that have changed lately.
 
 mod channels;
-mod courier_pushes;
 mod group_updates;
 mod membership;
 mod process_client;
@@ -40,12 +39,10 @@ pub use voter_clocks::VoterClocks;
 pub use voters::VoterClient;
 
 use crate::api::cluster_view::ClusterView;
-use crate::api::courier::{Courier, PushedCommit};
 use crate::api::presence::PresenceChange;
-use courier_pushes::CourierPusher;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::{NodeId, SiteId};
-use frontdesk_core::presence::{AgentView, NodeRole, PresenceAction, PresenceReply};
+use frontdesk_presence_core::{AgentView, NodeRole, PresenceAction, PresenceReply};
 use frontdesk_proto::ApiError;
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::SteadyClock;
@@ -76,7 +73,6 @@ pub struct ClusterClient {
     own_node: OwnNode,
     clock: Arc<SteadyClock>,
     channels: Arc<ChannelPool>,
-    courier_pusher: CourierPusher,
     voter_client: VoterClient,
     view: watch::Receiver<Arc<ClusterView>>,
     agent_changes: broadcast::Sender<PresenceChange>,
@@ -151,7 +147,6 @@ impl ClusterClient {
             last_heartbeat_turn,
             own_node,
             clock,
-            courier_pusher: CourierPusher::new(channels.clone()),
             channels,
             voter_client,
             view,
@@ -197,11 +192,6 @@ impl ClusterClient {
     /// Whether the presence group knows this process.
     pub fn watch_joined(&self) -> watch::Receiver<bool> {
         self.joined.clone()
-    }
-
-    /// From now on, commits for this process's shards go to its courier without being encoded.
-    pub fn set_own_courier(&self, courier: &Arc<dyn Courier>) {
-        self.courier_pusher.set_own_courier(self.own_node.node_id.clone(), courier);
     }
 
     pub fn has_role(&self, role: NodeRole) -> bool {
@@ -267,13 +257,5 @@ impl ClusterClient {
     pub async fn leave_cluster(&self) -> Result<(), ApiError> {
         let node = self.own_node.node_id.clone();
         self.propose_action(PresenceAction::RemoveNode { node }).await.map(|_| ())
-    }
-}
-
-#[async_trait::async_trait]
-impl Courier for ClusterClient {
-    async fn observe_commits(&self, commits: Vec<PushedCommit>) -> Result<(), ApiError> {
-        let view = self.view.borrow().clone();
-        self.courier_pusher.push_to_owners(&view, commits).await
     }
 }

@@ -9,7 +9,7 @@ use crate::calls::{
 };
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::presence::NodeRole;
+use frontdesk_presence_core::NodeRole;
 use frontdesk_proto::ApiError;
 use frontdesk_runtime::Backoff;
 use futures::future::join_all;

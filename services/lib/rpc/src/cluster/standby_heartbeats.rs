@@ -50,7 +50,7 @@ async fn send_while_late(last_turn: watch::Receiver<Instant>, mut send: impl Asy
 mod tests {
     use super::*;
     use crate::{ClusterSettings, calls::RoleService};
-    use frontdesk_core::presence::NodeRole;
+    use frontdesk_presence_core::NodeRole;
     use frontdesk_proto::RoleRequest as _;
     use frontdesk_proto::internal::{ReportHeartbeatRequest, ReportHeartbeatResponse};
     use frontdesk_runtime::tasks;

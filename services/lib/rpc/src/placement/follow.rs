@@ -7,7 +7,7 @@ use crate::api::cluster_view::ClusterView;
 use crate::metrics::{ShardMoveStep, record_shard_move};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId};
-use frontdesk_core::presence::{NodeRole, PresenceAction, PresenceReply};
+use frontdesk_presence_core::{NodeRole, PresenceAction, PresenceReply};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -229,8 +229,8 @@ mod tests {
     use super::*;
     use crate::{ChannelPool, ClusterSettings};
     use async_trait::async_trait;
-    use frontdesk_core::presence::{PlacedBy, RoleShard, ShardMove, ShardPlacement};
     use frontdesk_core::time::Timestamp;
+    use frontdesk_presence_core::{PlacedBy, RoleShard, ShardMove, ShardPlacement};
 
     fn node_id(name: &str) -> NodeId {
         name.parse().unwrap()

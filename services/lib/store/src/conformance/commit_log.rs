@@ -6,7 +6,7 @@ use super::sample_data::{
 };
 use super::{JournalShutdown, JournalSubject};
 use crate::journal::{Append, AppendOutcome, Journal, ReadCursors};
-use frontdesk_core::commit_log::{
+use frontdesk_conversation::commit_log::{
     CommitKind, LogCoverage, LogEntry, LogMark, LogPage, LogPosition,
 };
 use frontdesk_core::ids::{ConversationId, Seq};

@@ -6,7 +6,7 @@ use super::sample_data::{
     resolved_phase, sample_agent, single_record_append, site_id, visitor_id, waiting_summary,
 };
 use crate::journal::{Append, AppendOutcome, ConversationListQuery, Journal, ReadCursors};
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;

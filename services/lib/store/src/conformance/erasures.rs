@@ -9,8 +9,8 @@ use super::sample_data::{
 use super::{JournalShutdown, JournalSubject};
 use crate::journal::{AppendOutcome, PayloadReplacement, Record};
 use bytes::Bytes;
-use frontdesk_core::conversation::{ConversationSummary, ErasedReason};
-use frontdesk_core::erasure::PendingErasure;
+use frontdesk_conversation::erasure::PendingErasure;
+use frontdesk_conversation::{ConversationSummary, ErasedReason};
 use frontdesk_core::ids::{ConversationId, Seq};
 use std::ops::RangeInclusive;
 

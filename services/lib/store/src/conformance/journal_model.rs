@@ -6,8 +6,8 @@ use crate::journal::{
     Append, AppendOutcome, DedupKey, JournalError, ReadCursors, Record, RecordPage,
     RecordPageQuery, Snapshot, StoredConversation,
 };
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -140,7 +140,7 @@ mod tests {
     use crate::conformance::sample_data::{
         erased_summary, new_conversation_id, single_record_append,
     };
-    use frontdesk_core::commit_log::LogCoverage;
+    use frontdesk_conversation::commit_log::LogCoverage;
 
     #[test]
     fn lost_commits_take_their_rows_along_and_later_ones_get_other_tokens() {

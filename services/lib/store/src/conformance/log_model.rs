@@ -3,8 +3,8 @@
 
 use crate::journal::Append;
 use crate::log_rows::{LogRowPacker, TrackExcerpt, build_log_page};
-use frontdesk_core::commit_log::{LogMark, LogPage, LogPosition};
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::commit_log::{LogMark, LogPage, LogPosition};
 use frontdesk_core::ids::{ConversationId, Seq};
 use std::collections::VecDeque;
 use std::sync::Arc;

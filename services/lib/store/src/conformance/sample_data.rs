@@ -4,11 +4,11 @@ use crate::journal::{
     Append, AppendOutcome, DedupKey, Journal, Record, RecordPage, RecordPageQuery,
 };
 use bytes::Bytes;
-use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::{
     AlarmTracker, AttentionRequest, AttentionRequestKind, ContactStatus, ConversationPhase,
     ConversationSummary, Offer, QueueArrival, QueuedReason,
 };
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, OfferId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Participant};
 use frontdesk_core::time::Timestamp;

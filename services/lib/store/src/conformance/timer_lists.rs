@@ -4,10 +4,10 @@ use super::JournalSubject;
 use super::sample_data::site_id;
 use super::sample_data::*;
 use crate::journal::{ConversationListQuery, Journal};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::tickets::{DueTime, Target};
+use frontdesk_conversation::{
     ConversationPhase, ConversationSummary, Snooze, TimerFilter, TimerPosition, WakesOn,
 };
-use frontdesk_core::tickets::{DueTime, Target};
 use frontdesk_core::time::Timestamp;
 
 fn snoozed_phase(until_ms: Option<u64>) -> ConversationPhase {

@@ -10,11 +10,11 @@ use crate::conformance::sample_data::{
 };
 use crate::journal::{Append, AppendOutcome, Journal, PayloadReplacement, Snapshot};
 use bytes::Bytes;
+use frontdesk_conversation::ContactStatus;
+use frontdesk_conversation_proto::encode_summary;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::ContactStatus;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Participant;
-use frontdesk_proto::convert::encode_summary;
 use std::sync::Arc;
 use uuid::Uuid;
 

@@ -9,7 +9,7 @@ use async_trait::async_trait;
 use frontdesk_core::cluster::shard::{SHARD_COUNT, ShardId};
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{Epoch, PresenceGroupId};
-use frontdesk_core::presence::StoredOwner;
+use frontdesk_presence_core::StoredOwner;
 use std::time::Duration;
 use tokio::time::sleep;
 

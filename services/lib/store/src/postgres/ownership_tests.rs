@@ -7,7 +7,7 @@ use super::{OwnerGuard, PostgresJournal, PostgresSettings};
 use crate::conformance::sample_data::single_record_append;
 use crate::journal::{AppendOutcome, Journal as _};
 use frontdesk_core::ids::{ConversationId, Epoch, PresenceGroupId};
-use frontdesk_core::presence::StoredOwner;
+use frontdesk_presence_core::StoredOwner;
 use futures::FutureExt as _;
 use uuid::Uuid;
 

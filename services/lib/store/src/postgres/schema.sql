@@ -81,7 +81,7 @@ CREATE TABLE pending_erasures (
     erased_up_to bigint NOT NULL
 );
 
--- The commit log, which core/src/commit_log.rs explains. log_rows.rs describes entries. Ids
+-- The commit log, which conversation/src/commit_log.rs explains. log_rows.rs describes entries. Ids
 -- hardly compress, and a row of up to 300 entries stays in its page. A vacuum that shortened the
 -- file would stop the appends meanwhile.
 CREATE TABLE commit_log (

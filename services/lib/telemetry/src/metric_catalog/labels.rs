@@ -46,7 +46,7 @@ declare_labels! {
     PUSH_OUTCOME: "outcome" = &["sent", "gone", "failed"];
     BATCH_OUTCOME: "outcome" = &["ok", "failed", "stuck", "unreadable"];
     SHARD_MOVE_STEP: "step" = &["acquired", "released", "release_reported", "acquire_failed"];
-    PRESENCE_COMMAND: "command" = frontdesk_core::presence::PresenceAction::VARIANTS;
+    PRESENCE_COMMAND: "command" = frontdesk_presence_core::PresenceAction::VARIANTS;
     PRESENCE_COMMAND_OUTCOME: "outcome" = &["done", "rejected", "failed"];
     AGENT_STATUS: "status" = &["online", "busy", "away", "offline"];
     WITHIN_ESTIMATE: "within_estimate" = &["yes", "no"];

@@ -3,8 +3,8 @@
 use crate::cluster_settings::load_cluster_tls;
 use crate::ctl::error::CtlError;
 use crate::settings::FrontdeskSettings;
-use frontdesk_core::presence::{ClusterNode, PresenceAction, PresenceReply, node_name};
 use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_presence_core::{ClusterNode, PresenceAction, PresenceReply, node_name};
 use frontdesk_rpc::api::cluster_view::ClusterView;
 use frontdesk_rpc::api::voter::Voter as _;
 use frontdesk_rpc::{ApiError, ChannelPool, ClusterClient, ClusterSettings};

@@ -2,7 +2,7 @@
 
 use super::CtlError;
 use super::connection::{VoterGroupConnection, find_live_process};
-use frontdesk_core::presence::{NodeRole, node_name};
+use frontdesk_presence_core::{NodeRole, node_name};
 use frontdesk_rpc::api::process::ProcessCalls as _;
 use futures::future::join_all;
 use std::net::SocketAddr;

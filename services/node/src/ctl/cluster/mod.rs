@@ -21,7 +21,7 @@ use crate::cli::{CtlClusterCommand, FormatCommand, OutputFormat, RaftCommand, Sh
 use crate::format_check::check_format_with_voters;
 use crate::settings::{self, FrontdeskSettings};
 pub(crate) use connection::VoterGroupConnection;
-use frontdesk_core::presence::NodeRole;
+use frontdesk_presence_core::NodeRole;
 use std::path::PathBuf;
 use std::time::Duration;
 

@@ -1,13 +1,13 @@
 //! Builds the rows of the debug pages from the state that the roles report. It may hold locks only
 //! as long as copying numbers takes.
 
+use frontdesk_conversation_rpc::api::queueing::{QueueView, Queueing};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::BusyRequester;
-use frontdesk_core::presence::NodeRole;
 use frontdesk_core::time::Timestamp;
 use frontdesk_gateway::ConnectionInspector;
-use frontdesk_rpc::api::queueing::{QueueView, Queueing};
+use frontdesk_presence_core::NodeRole;
 use frontdesk_rpc::api::voter::PresenceGroupStatus;
 use frontdesk_rpc::{ApiError, ClusterClient};
 use frontdesk_runtime::tasks;
@@ -149,7 +149,7 @@ mod tests {
     #[test]
     fn oldest_wait_is_measured_until_now() {
         let view = QueueView {
-            queue: frontdesk_rpc::api::queueing::QueueKey {
+            queue: frontdesk_conversation_rpc::api::queueing::QueueKey {
                 site: "demo".parse().unwrap(),
                 queue: "sales".parse().unwrap(),
             },

@@ -3,7 +3,7 @@
 
 use super::SingleServer;
 use super::error::SingleServerError;
-use frontdesk_core::conversation::{Command, CommandEnvelope};
+use frontdesk_conversation::{Command, CommandEnvelope};
 use frontdesk_core::principal::{Origin, Principal, ReadableQueues};
 use frontdesk_desk::DevSite;
 use frontdesk_desk_core::site::AgentAccount;

@@ -9,7 +9,7 @@ use crate::raft::types::{
     LogId, RaftSnapshot, RaftSnapshotMeta, SnapshotBytes, StoredMembership, TypeConfig,
 };
 use frontdesk_core::format::DataFormat;
-use frontdesk_core::presence::{PresenceReply, PresenceState};
+use frontdesk_presence_core::{PresenceReply, PresenceState};
 use frontdesk_rpc::learn_active_format;
 use frontdesk_runtime::tasks::spawn_blocking;
 use futures::{Stream, StreamExt};

@@ -5,7 +5,7 @@ use crate::email::mailboxes::{MailboxSecrets, SiteMailbox};
 use crate::email::oauth::EmailTokens;
 use crate::email::outgoing::check_smtp_login;
 use crate::{CourierContext, EmailOauthSettings};
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::email::incoming::MailboxCursor;

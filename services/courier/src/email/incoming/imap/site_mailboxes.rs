@@ -7,7 +7,7 @@ use super::mailbox_reader::MailboxReader;
 use crate::email::incoming::receiver_state::EmailReceiver;
 use crate::email::mailboxes::SiteMailbox;
 use crate::email::mailboxes::round_trip::test_entries_of;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::email::mailbox::MailboxConnection;
 use frontdesk_desk_core::site::SiteConfig;

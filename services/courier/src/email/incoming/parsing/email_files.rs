@@ -7,7 +7,7 @@ use super::tnef::TnefMessage;
 use super::uuencoding::split_off_files;
 use crate::files::NewFile;
 use bytes::Bytes;
-use frontdesk_core::conversation::{MAX_RECEIVED_ATTACHMENTS, MessageOmission};
+use frontdesk_conversation::{MAX_RECEIVED_ATTACHMENTS, MessageOmission};
 use std::collections::BTreeSet;
 
 /// `winmail.dat` may hold an email, which may hold another.

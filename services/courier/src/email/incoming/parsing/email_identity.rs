@@ -3,8 +3,8 @@
 
 use super::parsed_email::ParsedEmail;
 use crate::conversations::hashed_message_id;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::addresses::{CustomerAddress, EMAIL_CHANNEL, SenderCheck};
-use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::visitor_ids::derive_visitor_id;
 

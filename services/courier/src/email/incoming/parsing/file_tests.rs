@@ -3,7 +3,7 @@
 use super::parsed_email::{MAX_SUBJECT_BYTES, ParsedEmail, parse_email};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use frontdesk_core::conversation::{MAX_RECEIVED_ATTACHMENTS, MessageOmission};
+use frontdesk_conversation::{MAX_RECEIVED_ATTACHMENTS, MessageOmission};
 use frontdesk_desk_rpc::incoming_email::RawEmail;
 
 /// "two chairs", with a space in its name.

@@ -1,8 +1,8 @@
 //! Reads the addresses in From, Reply-To, To and Cc.
 
 use crate::quoted_text::clean_email_line;
-use frontdesk_core::conversation::{MAX_NAME_CHARS, clean_visitor_name};
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
+use frontdesk_conversation::{MAX_NAME_CHARS, clean_visitor_name};
 use frontdesk_core::shortened::Shortened;
 use frontdesk_rpc::is_format_active;
 use mail_parser::{AddressList, Mailbox, Message};

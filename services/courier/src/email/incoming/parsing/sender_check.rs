@@ -6,7 +6,7 @@
 use super::authentication_results::{AuthenticationResults, RESULTS_FIELD};
 use super::email_headers::EmailHeaders;
 use super::trusted_server::TrustedServer;
-use frontdesk_core::conversation::SenderCheck;
+use frontdesk_conversation::SenderCheck;
 
 /// `domain` is that of the `From` address, in lower case.
 pub(crate) fn check_sender(

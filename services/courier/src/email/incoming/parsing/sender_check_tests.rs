@@ -3,7 +3,7 @@
 use super::email_headers::EmailHeaders;
 use super::sender_check::check_sender;
 use super::trusted_server::TrustedServer;
-use frontdesk_core::conversation::SenderCheck::{self, Failed, Unverified, Verified};
+use frontdesk_conversation::SenderCheck::{self, Failed, Unverified, Verified};
 
 const RECEIVED: &str = "Received: from mail.customer.example";
 const FROM: &str = "From: ada@customer.example";

@@ -2,7 +2,7 @@
 
 use super::automatic_email::EmailAuthor;
 use super::parsed_email::{ParsedEmail, parse_email};
-use frontdesk_core::conversation::MessageOmission;
+use frontdesk_conversation::MessageOmission;
 use frontdesk_desk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES;
 use frontdesk_desk_rpc::incoming_email::RawEmail;
 use frontdesk_desk_rpc::link_secret::LINK_SECRET_PREFIX;

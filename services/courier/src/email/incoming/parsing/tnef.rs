@@ -7,7 +7,7 @@
 use super::mime_parts::MAX_READ_TEXT_BYTES;
 use crate::text_encoding::{CountryHint, choose_encoding};
 use encoding_rs::{Encoding, UTF_16LE};
-use frontdesk_core::conversation::MAX_RECEIVED_ATTACHMENTS;
+use frontdesk_conversation::MAX_RECEIVED_ATTACHMENTS;
 use frontdesk_desk_core::html::html_to_text;
 
 const SIGNATURE: [u8; 4] = [0x78, 0x9f, 0x3e, 0x22];

@@ -3,7 +3,7 @@
 //! The crates for this format set no bound on their memory, so a hostile text could multiply in them.
 
 use super::lines::lines_with_offsets;
-use frontdesk_core::conversation::MAX_RECEIVED_ATTACHMENTS;
+use frontdesk_conversation::MAX_RECEIVED_ATTACHMENTS;
 use std::borrow::Cow;
 
 pub(super) struct UuencodedFile<'t> {

@@ -20,7 +20,7 @@ use super::layout::ShownMessage;
 use super::mailer::{EmailDraft, EmailFailure, Mailer};
 use super::texts::{fill_in_site, texts_for_language};
 use crate::conversations::hash_fields;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::shortened::Shortened;

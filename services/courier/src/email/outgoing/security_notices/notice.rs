@@ -1,6 +1,6 @@
 //! A security notice as it is stored until it has left.
 
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::audit::AuditAction;

@@ -2,7 +2,7 @@
 
 use super::notice::WaitingNotice;
 use crate::store::CourierStore;
-use frontdesk_core::email_address::EmailAddress;
+use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::desk::{Row, StoreResult, as_json};

@@ -11,10 +11,10 @@ use crate::assistant::word_guard::{
     JsonWords, has_only_links_of, has_only_numbers_of, has_only_words_of, quotes_secret,
 };
 use crate::assistant::{ActionLine, TranscriptLine};
-use frontdesk_core::messages::escape_markdown;
-use frontdesk_core::rules::texts::{BuiltInText, built_in_text};
+use frontdesk_conversation::automation::rules::texts::{BuiltInText, built_in_text};
+use frontdesk_conversation::content::messages::escape_markdown;
+use frontdesk_conversation::content::text::fold_words;
 use frontdesk_core::shortened::Shortened;
-use frontdesk_core::text::fold_words;
 use serde_json::{Value, json};
 
 const MAX_MESSAGE_BYTES: usize = 4_000;

@@ -17,7 +17,7 @@ pub use turn_state::ModelTurn;
 use super::{Transcript, TranscriptLine};
 use crate::article_matcher::cut_matched_text;
 use crate::models::{ChatAnswer, ChatPrompt, ModelCaller};
-use frontdesk_core::rules::AssistantSettings;
+use frontdesk_conversation::automation::rules::AssistantSettings;
 use material::StepMaterial;
 use serde_json::json;
 use step::{

@@ -5,8 +5,8 @@ use crate::actions::ActionConfig;
 use crate::article_matcher::{ArticleMatch, FoundSection, FoundSections, Procedure};
 use crate::articles::ArticleSection;
 use crate::assistant::{ActionLine, AssistantLine};
+use frontdesk_conversation::automation::model_usage::ModelUsage;
 use frontdesk_core::ids::ArticleId;
-use frontdesk_core::model_usage::ModelUsage;
 use serde_json::Value;
 
 const REFUNDS: &str = "We refund in **14 days**. Ask us, e.g. Ada at shop.example/returns.\n\n\

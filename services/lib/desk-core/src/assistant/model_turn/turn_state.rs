@@ -3,7 +3,7 @@
 use crate::actions::{ActionConfig, ActionKind};
 use crate::article_matcher::FoundSections;
 use crate::assistant::{ActionLine, Transcript, TranscriptLine};
-use frontdesk_core::rules::AssistantSettings;
+use frontdesk_conversation::automation::rules::AssistantSettings;
 use serde_json::{Value, json};
 
 /// Those of the latest search, and the best of the one before.

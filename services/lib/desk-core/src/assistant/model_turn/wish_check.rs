@@ -43,7 +43,7 @@ impl ModelTurn<'_> {
 mod tests {
     use super::*;
     use crate::assistant::{ActionLine, Transcript};
-    use frontdesk_core::rules::AssistantSettings;
+    use frontdesk_conversation::automation::rules::AssistantSettings;
     use serde_json::json;
 
     #[test]

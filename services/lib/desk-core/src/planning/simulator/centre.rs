@@ -1,12 +1,12 @@
 //! The parts of a simulated support centre, and the arriving conversations.
 
-use frontdesk_core::agent_matching;
-use frontdesk_core::agent_matching::{AgentCandidate, MatchRequest, MatchingRules};
+use frontdesk_conversation::agent_matching;
+use frontdesk_conversation::agent_matching::{AgentCandidate, MatchRequest, MatchingRules};
+use frontdesk_conversation::opening_hours::OpeningHours;
+use frontdesk_conversation::queue::QueueLimits;
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
-use frontdesk_core::opening_hours::OpeningHours;
-use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::queue::QueueLimits;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::AgentProfile;
 use std::collections::HashMap;
 use std::sync::Arc;
 

@@ -3,14 +3,14 @@
 use super::tests::{agent_on_duty, patient_arrival, plain_queue, single_queue_centre};
 use super::*;
 use crate::test_support::{agent_view, skills};
-use frontdesk_core::agent_matching::{
+use frontdesk_conversation::agent_matching::{
     AgentCandidate, EligibilityCache, MatchRequest, MatchingRules, RequirementKey, estimate_wait,
 };
+use frontdesk_conversation::queue::{HandlingTimes, QueueChatSlots, SharedCapacity, WaitEstimate};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
-use frontdesk_core::presence::AgentStatus;
-use frontdesk_core::queue::{HandlingTimes, QueueChatSlots, SharedCapacity, WaitEstimate};
-use frontdesk_core::skills::{SkillRequirementStep, SkillRequirements, Skills};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::AgentStatus;
+use frontdesk_presence_core::skills::{SkillRequirementStep, SkillRequirements, Skills};
 use std::collections::HashMap;
 
 const QUEUE_COUNT: usize = 4;

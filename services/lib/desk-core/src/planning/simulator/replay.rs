@@ -14,7 +14,7 @@
 use super::centre::{SimulatedArrival, SimulatedTransfer};
 use super::results::{ArrivalOutcome, ServedArrival, SimulationResult};
 use super::seeded_random::SeededRandom;
-use frontdesk_core::conversation_record::{Episode, EpisodeEnd};
+use frontdesk_conversation::conversation_record::{Episode, EpisodeEnd};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
 use frontdesk_core::time::{Millis, Timestamp};
 use std::collections::{BTreeMap, HashMap};
@@ -80,13 +80,15 @@ pub fn prepare_replay(
             _ => duration_of(0),
         };
 
-        let transfer =
-            |(i, assignment): (usize, &frontdesk_core::conversation_record::AssignmentPeriod)| {
-                SimulatedTransfer {
-                    queue: transfer_queue(&assignment.queue),
-                    handling_time: duration_of(i),
-                }
-            };
+        let transfer = |(i, assignment): (
+            usize,
+            &frontdesk_conversation::conversation_record::AssignmentPeriod,
+        )| {
+            SimulatedTransfer {
+                queue: transfer_queue(&assignment.queue),
+                handling_time: duration_of(i),
+            }
+        };
         input.arrivals.push(SimulatedArrival {
             at: episode.began_at,
             queue: arrival.queue.clone(),

@@ -5,14 +5,14 @@ use super::*;
 use crate::statistics::{
     AgentActivity, CountStatistic, DurationStatistic, FigureCounter, StatisticsTable,
 };
-use frontdesk_core::conversation::{Event, EventBody, Outcome, QueuedReason};
-use frontdesk_core::conversation_record::{
+use frontdesk_conversation::conversation_record::{
     AssignmentPeriod, ConversationRecord, Episode, EpisodeEnd, RoutingFacts,
 };
+use frontdesk_conversation::{Event, EventBody, Outcome, QueuedReason};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, Seq};
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::AgentProfile;
 use std::sync::Arc;
 use uuid::Uuid;
 

@@ -1,6 +1,6 @@
 //! The result of a simulation, in total and for each queue.
 
-use frontdesk_core::conversation::UnservedReason;
+use frontdesk_conversation::UnservedReason;
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::time::Millis;
 use std::collections::BTreeMap;

@@ -4,16 +4,16 @@ use super::centre::{
     AssignmentStrategy, SimulatedAgent, SimulatedArrival, SimulatedCentre, SimulatedTransfer,
 };
 use super::results::{ArrivalOutcome, ServedArrival, SimulationResult};
-use frontdesk_core::agent_matching::{AgentCandidate, MatchRequest};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::agent_matching::{AgentCandidate, MatchRequest};
+use frontdesk_conversation::queue::{OfferState, WaitingConversation};
+use frontdesk_conversation::{
     ContactStatus, QueueArrival, QueuedReason, UnservedAction, UnservedReason,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, QueueId, Seq, SiteId};
-use frontdesk_core::presence::{AgentStatus, AgentView};
-use frontdesk_core::queue::{OfferState, WaitingConversation};
 use frontdesk_core::silence::Reachability;
-use frontdesk_core::skills::Skills;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::skills::Skills;
+use frontdesk_presence_core::{AgentStatus, AgentView};
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, BinaryHeap};
 use std::sync::Arc;

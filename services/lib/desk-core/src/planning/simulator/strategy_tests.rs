@@ -4,13 +4,13 @@
 use super::tests::{agent_on_duty, patient_arrival};
 use super::*;
 use crate::test_support::queue_id;
-use frontdesk_core::agent_matching::{
+use frontdesk_conversation::agent_matching::{
     AgentCandidate, MatchRequest, MatchingRules, SelectionPolicy,
 };
 use frontdesk_core::ids::{AgentId, ConversationId};
-use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::skills::{SkillRequirementStep, SkillRequirements, Skills};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::AgentProfile;
+use frontdesk_presence_core::skills::{SkillRequirementStep, SkillRequirements, Skills};
 use std::collections::HashMap;
 
 /// First come, first served, with agents in turn and without regard to skills.

@@ -6,11 +6,11 @@ use crate::planning::staffing::simulation::draw_arrivals;
 use crate::planning::test_support::chat_load;
 use crate::test_support::at_secs;
 use crate::test_support::queue_id;
-use frontdesk_core::agent_matching::MatchingRules;
+use frontdesk_conversation::agent_matching::MatchingRules;
+use frontdesk_conversation::queue::QueueLimits;
 use frontdesk_core::ids::QueueId;
-use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::queue::QueueLimits;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::AgentProfile;
 
 const ALL_TIME: (Timestamp, Timestamp) = (Timestamp::ZERO, Timestamp::from_millis(u64::MAX));
 
@@ -153,7 +153,7 @@ fn transferred_conversation_keeps_wait_and_rejected_is_unserved() {
     // served first.
     let waits = result.outcomes.iter().map(|f| f.served_arrival().map(|s| s.wait.get() / 1_000));
     assert_eq!(waits.collect::<Vec<_>>(), [Some(0), Some(69), None]);
-    let reason = frontdesk_core::conversation::UnservedReason::QueueFull;
+    let reason = frontdesk_conversation::UnservedReason::QueueFull;
     assert_eq!(result.outcomes[2], ArrivalOutcome::TurnedAway { reason, after: Millis::ZERO });
     assert_eq!(result.transfers, 1);
 

@@ -7,10 +7,10 @@ use crate::planning::simulator::{
     ArrivalOutcome, ConcurrencySlowdown, RoutingStrategy, SeededRandom, SimulatedAgent,
     SimulatedArrival, SimulatedCentre, SimulatedQueue,
 };
-use frontdesk_core::agent_matching::MatchingRules;
+use frontdesk_conversation::agent_matching::MatchingRules;
 use frontdesk_core::ids::QueueId;
-use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_presence_core::AgentProfile;
 
 /// Arrivals of one simulation. With this number, the share that is served in time is exact to one
 /// or two per cent.

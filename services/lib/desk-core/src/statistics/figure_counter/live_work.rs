@@ -3,10 +3,10 @@
 use super::request_progress::{RequestProgress, person_id};
 use crate::statistics::definitions::{CountStatistic as Count, DurationStatistic};
 use crate::statistics::ledger::{EntryRange, Figure, FigureLedger};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::conversation_record::EpisodeEnd;
+use frontdesk_conversation::{
     Event, EventBody, OfferOutcome, Outcome, QueuedReason, ReleasedReason,
 };
-use frontdesk_core::conversation_record::EpisodeEnd;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::time::{TimeRange, Timestamp};
 

@@ -12,10 +12,10 @@ use super::definitions::{CountStatistic as Count, DurationStatistic};
 use super::dimension::Dimension;
 use super::ledger::{CountedShare, Figure, FigureLedger};
 use crate::site::SiteConfig;
-use frontdesk_core::conversation::{
+use frontdesk_conversation::conversation_record::{EpisodeStart, RecordBuilder};
+use frontdesk_conversation::{
     ErasedReason, Event, EventBody, MessageIntent, QuestionPart, Request,
 };
-use frontdesk_core::conversation_record::{EpisodeStart, RecordBuilder};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::time::Timestamp;

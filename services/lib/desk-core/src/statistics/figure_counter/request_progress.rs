@@ -1,7 +1,7 @@
 //! How far a request has come, and which person its figures belong to.
 
 use crate::statistics::ledger::EntryRange;
-use frontdesk_core::conversation::{Event, EventBody};
+use frontdesk_conversation::{Event, EventBody};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::time::Timestamp;

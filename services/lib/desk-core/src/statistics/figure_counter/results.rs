@@ -3,12 +3,12 @@
 use super::request_progress::{RequestProgress, person_id};
 use crate::statistics::definitions::{CountStatistic as Count, DurationStatistic};
 use crate::statistics::ledger::{EntryRange, Figure, FigureLedger};
-use frontdesk_core::conversation::parts::request::judge_due_time;
-use frontdesk_core::conversation::{Event, EventBody, Outcome, Request};
+use frontdesk_conversation::automation::rules::QuestionKind;
+use frontdesk_conversation::chat::parts::request::judge_due_time;
+use frontdesk_conversation::tickets::Target;
+use frontdesk_conversation::{Event, EventBody, Outcome, Request};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::principal::{Participant, ParticipantKind};
-use frontdesk_core::rules::QuestionKind;
-use frontdesk_core::tickets::Target;
 
 #[derive(Default)]
 pub(super) struct RequestResults {

@@ -8,16 +8,16 @@ use super::*;
 use crate::site::SiteConfig;
 use crate::test_support::queue_id;
 use crate::test_support::{agent_id, at_secs};
-use frontdesk_core::conversation::{
+use frontdesk_conversation::automation::rules::{AnswerInput, GivenAnswer, QuestionKind};
+use frontdesk_conversation::opening_hours::OpeningHours;
+use frontdesk_conversation::queue_config::QueueConfig;
+use frontdesk_conversation::tickets::{DueTime, Target};
+use frontdesk_conversation::{
     ContactDetails, ErasedReason, Event, EventBody, LinkKind, NewLink, OfferOutcome, Outcome,
     QuestionPart, QueuedReason, ReleasedReason, UnservedReason,
 };
 use frontdesk_core::ids::{ConversationId, OfferId, Seq, VisitorId};
-use frontdesk_core::opening_hours::OpeningHours;
 use frontdesk_core::principal::{Participant, ParticipantKind};
-use frontdesk_core::queue_config::QueueConfig;
-use frontdesk_core::rules::{AnswerInput, GivenAnswer, QuestionKind};
-use frontdesk_core::tickets::{DueTime, Target};
 use frontdesk_core::time::Millis;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -11,7 +11,7 @@ use super::{
     Statement, as_json, as_list,
 };
 use crate::sql;
-use frontdesk_core::conversation::{ConversationSummary, Event};
+use frontdesk_conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{ConversationId, CustomerId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::customers::{AddressReleases, CustomerFacts, CustomerRecord};

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::conformance::desk::TestDatabase;
-use frontdesk_core::conversation::{Event, EventBody, QueuedReason};
+use frontdesk_conversation::{Event, EventBody, QueuedReason};
 use frontdesk_core::principal::Participant;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_core::statistics::Dimension::{Agent, Day, HourOfDay, OnlyNew, Queue, Tag};

@@ -4,7 +4,7 @@ use crate::conformance::desk::{HARD_TO_ENCODE_TEXTS, TestDatabase, add_sites, sa
 use crate::desk::Versioned;
 use crate::desk::database::DeskDatabase;
 use crate::desk::error::DeskStoreError;
-use frontdesk_core::queue_config::QueueConfig;
+use frontdesk_conversation::queue_config::QueueConfig;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_store::conformance::sample_data::site_id;

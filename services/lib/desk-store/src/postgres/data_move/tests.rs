@@ -4,8 +4,8 @@ use super::*;
 use crate::attachments::{ATTACHMENTS_FOLDER, LocalAttachments};
 use crate::desk::{Row, Schema};
 use crate::sql;
+use frontdesk_conversation::commit_log::{LogCoverage, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::commit_log::{LogCoverage, LogPosition};
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_store::conformance::sample_data::{
     dedup_key, new_conversation_id, read_all_records, single_record_append,

@@ -4,8 +4,8 @@ use super::event_rows::{EventRow, KeyHash, pack_event_rows, unpack_key_hashes};
 use super::key_index::{AppendPosition, KeyConflict};
 use super::queued_append::QueuedAppend;
 use crate::journal::AppendOutcome;
-use frontdesk_core::commit_log::CommitKind;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation::commit_log::CommitKind;
 use frontdesk_core::ids::{Epoch, Seq, SiteId};
 
 pub(super) struct ConversationBatch<'a> {

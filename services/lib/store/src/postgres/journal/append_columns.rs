@@ -5,7 +5,7 @@ use super::column_values::{epoch_to_column, shard_column_of_conversation};
 use super::key_index::LAST_EARLY_SEQ;
 use crate::log_rows::LogRowPacker;
 use crate::sql_common::{phase_code, time_to_column, timer_column};
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::principal::Participant;
 use tokio_postgres::types::ToSql;
 use uuid::Uuid;

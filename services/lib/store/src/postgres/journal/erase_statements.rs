@@ -6,7 +6,7 @@ use crate::journal::PayloadReplacement;
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;
 use crate::sql_common::{TIMER_OF_ERASED, erased_reason_from_name, erased_reason_name};
-use frontdesk_core::erasure::PendingErasure;
+use frontdesk_conversation::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, InvalidId};
 use tokio_postgres::Row;
 use uuid::Uuid;

@@ -8,7 +8,7 @@ use crate::log_rows::{
 };
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;
-use frontdesk_core::commit_log::{LogPage, LogPosition};
+use frontdesk_conversation::commit_log::{LogPage, LogPosition};
 use std::time::Duration;
 use tokio_postgres::Row;
 

@@ -1,7 +1,7 @@
 //! An append that waits for its commit, with the channel for its outcome.
 
 use crate::journal::{Append, AppendOutcome};
-use frontdesk_proto::convert::encode_summary;
+use frontdesk_conversation_proto::encode_summary;
 use tokio::sync::oneshot;
 
 /// An append with its waiting caller.

@@ -13,10 +13,10 @@ use crate::sql_common::{
     changes_page_start, query_after_snapshot, time_to_column, timer_page_start,
 };
 use bytes::Bytes;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation_proto::decode_summary;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_proto::convert::decode_summary;
 use std::sync::Arc;
 use tokio_postgres::Row;
 use uuid::Uuid;

@@ -7,7 +7,7 @@
 use crate::log_rows::{
     MAX_TRACK_BYTES, MAX_TRACK_ROWS, TrackExcerpt, build_log_page, mark_from_columns,
 };
-use frontdesk_core::commit_log::{LogMark, LogPage, LogPosition};
+use frontdesk_conversation::commit_log::{LogMark, LogPage, LogPosition};
 use rusqlite::{Connection, OptionalExtension as _, Row, params};
 use std::time::Duration;
 

@@ -8,7 +8,7 @@ use super::tail_cache::{NewSegment, TailCache};
 use crate::journal::PayloadReplacement;
 use crate::sql_common::{erased_reason_from_name, erased_reason_name};
 use crate::sqlite::error::invalid_column_error;
-use frontdesk_core::erasure::PendingErasure;
+use frontdesk_conversation::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, Seq};
 use rusqlite::{Connection, Row, params};
 use uuid::Uuid;

@@ -8,7 +8,7 @@ use crate::conformance::sample_data::{
 };
 use crate::journal::{AppendOutcome, Journal, PayloadReplacement, Snapshot};
 use bytes::Bytes;
-use frontdesk_core::erasure::ErasedDataRemnants;
+use frontdesk_conversation::erasure::ErasedDataRemnants;
 use frontdesk_core::ids::{ConversationId, Seq};
 use futures::future::join_all;
 use rand::rngs::StdRng;

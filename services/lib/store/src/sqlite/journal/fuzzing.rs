@@ -5,10 +5,10 @@ use crate::log_rows::{LogRowPacker, unpack_log_row};
 use crate::packed_records::{fingerprint_dedup_key, pack_record, unpack_group, unpack_segment};
 use crate::sql_common::MAX_CLIENT_MSG_ID_BYTES;
 use bytes::Bytes;
-use frontdesk_core::commit_log::CommitKind;
+use frontdesk_conversation::commit_log::CommitKind;
+use frontdesk_conversation_proto::{decode_summary, encode_summary};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
-use frontdesk_proto::convert::{decode_summary, encode_summary};
 use uuid::Uuid;
 
 /// Reads a committed group. After packing the records again, they must be the same.

@@ -14,8 +14,8 @@ use crate::journal::{Append, AppendOutcome, DedupKey, JournalError, ReadCursors,
 use crate::log_rows::LogRowPacker;
 use crate::packed_records;
 use crate::sql_common::{phase_code, timer_column};
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq};
 use rusqlite::{Connection, OptionalExtension, params};
 use std::collections::HashMap;

@@ -12,9 +12,9 @@ use crate::sql_common::{
     changes_page_start, query_after_snapshot, time_to_column, timer_page_start,
 };
 use crate::sqlite::error::invalid_column_error;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_conversation::ConversationSummary;
+use frontdesk_conversation_proto::decode_summary;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_proto::convert::decode_summary;
 use rusqlite::{Connection, OptionalExtension, Row, ToSql, params};
 use std::sync::Arc;
 

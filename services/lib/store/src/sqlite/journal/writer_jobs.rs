@@ -4,10 +4,10 @@ use crate::journal::{
     Append, AppendOutcome, JournalError, PayloadReplacement, ReadCursors, Record, Snapshot,
 };
 use crate::sql_common;
+use frontdesk_conversation::erasure::PendingErasure;
+use frontdesk_conversation_proto::encode_summary;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
-use frontdesk_proto::convert::encode_summary;
 use std::time::Duration;
 use tokio::sync::oneshot;
 

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import cases from "../../../../../lib/core/src/messages/literal_signs.json";
+import cases from "../../../../../lib/conversation/src/content/messages/literal_signs.json";
 import { FUZZ_RUNS, forAll } from "../../../fuzz/client-test-helpers";
 import { protectLiteralSigns } from "../../../ui/literal-signs";
 import { parseMarkdown, parsePlainText, writeMarkdown } from "./markdown";

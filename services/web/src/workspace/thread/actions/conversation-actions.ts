@@ -97,7 +97,7 @@ interface ActionContext extends ChatProps {
   onDone(): void;
 }
 
-/** Follows `services/lib/core/src/conversation/decisions/permissions.rs`. */
+/** Follows `services/lib/conversation/src/chat/decisions/permissions.rs`. */
 function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionName, boolean>> {
   if (!chat.phase || chat.isErased) return {};
   if (chat.isInaccessible)

@@ -1,0 +1,55 @@
+//! The first events of every conversation.
+
+use crate::chat::event::EventBody;
+use crate::chat::values::{
+    Consent, StartRequest, check_message_content, check_start_request, clean_visitor_name,
+    is_reserved_attribute,
+};
+use crate::tickets::ConversationReference;
+use frontdesk_core::command_error::CommandError;
+use frontdesk_core::principal::{Origin, Participant, UserRole};
+use frontdesk_core::time::Timestamp;
+use std::sync::Arc;
+
+/// Opens a conversation: `Started`, then the first message if there is one. The queue follows.
+pub(crate) fn events_for_start(
+    origin: &Origin,
+    start: &StartRequest,
+    reference: ConversationReference,
+    now: Timestamp,
+) -> Result<(Participant, Vec<EventBody>), CommandError> {
+    let Origin::Client(principal) = origin else {
+        return Err(CommandError::NotFound);
+    };
+    if principal.role != UserRole::Visitor {
+        return Err(CommandError::Forbidden("only a visitor can start a conversation"));
+    }
+
+    check_start_request(start, principal)?;
+    let mut attributes = start.attributes.clone();
+    attributes.retain(|key, _| !is_reserved_attribute(key));
+    let mut event_bodies = vec![EventBody::Started {
+        site: principal.site.clone(),
+        reference,
+        attributes,
+        page: start.page.clone(),
+        language: start.language.clone(),
+        channel: start.channel.clone().unwrap_or_else(|| Arc::from("")),
+        time_zone: start.time_zone.clone(),
+        consent: start
+            .consent_version
+            .clone()
+            .map(|version| Consent { version, accepted_at: now }.into()),
+        named_queue: start.is_queue_named.then(|| start.queue.clone()),
+    }];
+
+    event_bodies
+        .extend(start.customer.clone().map(|customer| EventBody::CustomerIdentified { customer }));
+    event_bodies.extend(start.visited_pages.clone().map(EventBody::PagesVisited));
+    if let Some((id, text)) = &start.first_message {
+        check_message_content(text, &[])?;
+        event_bodies.push(EventBody::text_message(id.clone(), text.clone(), None));
+    }
+    let name = clean_visitor_name(&principal.name);
+    Ok((Participant { name, ..principal.to_participant() }, event_bodies))
+}
