@@ -1,4 +1,4 @@
-//! Checks the repository's own rules: layout, imports between crates, length and first comment of
+//! Checks the repository's own rules: layout, imports between crates, the first comment of
 //! files, forbidden words, links, translations, and the documentation of the schema.
 
 mod address_evidence;

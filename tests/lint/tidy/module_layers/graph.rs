@@ -58,3 +58,29 @@ pub(super) fn shortest_way<'a>(
     }
     None
 }
+
+/// They order everything that is cut by feature. ARCHITECTURE.md says what each holds.
+const FAMILIES: [&str; 9] = [
+    "access",
+    "channels",
+    "conversations",
+    "customers",
+    "integrations",
+    "knowledge",
+    "reports",
+    "sites",
+    "team",
+];
+
+/// Whether the child `name` of `folder` only groups modules by subject. Two groups may use each
+/// other, so the modules inside all groups form the layers instead.
+pub(super) fn is_group(folder: &str, name: &str) -> bool {
+    match folder {
+        "services/courier/src"
+        | "services/desk/src"
+        | "services/lib/desk-core/src"
+        | "services/web/src/workspace" => FAMILIES.contains(&name) || name == "shared",
+        "services/lib/conversation/src" => matches!(name, "automation" | "chat"),
+        _ => false,
+    }
+}

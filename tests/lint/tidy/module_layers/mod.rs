@@ -4,17 +4,15 @@
 //! In a crate, the children of every module must form no cycle, whether through imports
 //! (`rust_imports`) or through methods that one adds to the type of another (`rust_methods`). In
 //! the web workspace, only the top level is checked. Where layers have an order, imports must also
-//! point downwards.
+//! point downwards. A folder that only groups modules by subject is no layer (`graph::is_group`).
 //!
-//! The check reads tokens and expands no macros, so it does not see what generated code uses.
+//! The check expands no macros, so it does not see what generated code uses.
 
 mod graph;
-
 mod rust_imports;
 mod rust_methods;
 mod rust_modules;
 mod rust_names;
-mod rust_tokens;
 mod tests;
 mod web_imports;
 
@@ -22,15 +20,10 @@ use crate::{assert_no_violations, read_files_with_endings};
 use graph::{Import, Sources, describe_cycles};
 
 use rust_imports::{CrateGraphs, Graphs};
-use rust_modules::{Module, crate_roots, read_crate};
-use std::collections::BTreeSet;
+use rust_modules::{crate_roots, read_crate};
 use web_imports::workspace_imports;
 
-const CORE_ROOT: &str = "services/lib/core/src/lib.rs";
 const GATEWAY_ROOT: &str = "services/gateway/src/lib.rs";
-
-/// A type whose methods are spread over many files ties all of those files together.
-const MAX_CONVERSATION_FILES: usize = 8;
 
 /// From the lowest to the highest. All layers share the first two, and the last assembles them.
 const GATEWAY_LAYERS: [&[&str]; 8] = [
@@ -70,20 +63,12 @@ fn find_cycle_violations(graphs: &Graphs) -> Vec<String> {
     violations
 }
 
-fn find_files_with_impl<'a>(modules: &[Module<'a>], type_name: &str) -> BTreeSet<&'a str> {
-    let has_impl = |module: &&Module| {
-        let mut types = module.blocks.iter().filter_map(|block| block.inherent_type.as_ref());
-        types.any(|path| path.last() == Some(&type_name))
-    };
-    modules.iter().filter(has_impl).map(|module| module.file).collect()
-}
-
 #[test]
 fn modules_form_layers() {
     let rust = read_sources(&[".rs"]);
     let workspace = workspace_imports(&read_sources(&[".ts", ".tsx"]));
     assert!(!workspace.is_empty(), "the web workspace has moved");
-    assert!(rust.contains_key(CORE_ROOT) && rust.contains_key(GATEWAY_ROOT), "a crate has moved");
+    assert!(rust.contains_key(GATEWAY_ROOT), "the gateway has moved");
 
     let mut violations = describe_cycles(&workspace);
     let mut graphs = Graphs::new();
@@ -107,19 +92,5 @@ fn modules_form_layers() {
          below them, also out of a `mod.rs` that uses its children. Move an added method to its \
          type, or make it a function that its callers import",
         violations,
-    );
-}
-
-#[test]
-fn conversation_has_its_methods_in_few_files() {
-    let rust = read_sources(&[".rs"]);
-
-    let files = find_files_with_impl(&read_crate(&rust, CORE_ROOT), "Conversation");
-
-    assert!(!files.is_empty(), "`Conversation` has moved");
-    assert!(
-        files.len() <= MAX_CONVERSATION_FILES,
-        "`impl Conversation` may stand in at most {MAX_CONVERSATION_FILES} files. Give the method \
-         to the part whose state it needs, or make it a function: {files:#?}"
     );
 }

@@ -7,7 +7,7 @@
 //! A name that a module only re-exports belongs to the module that defines it. A glob counts as a
 //! use of the module that it names, because generated code may use any name from it unseen.
 
-use super::graph::Import;
+use super::graph::{Import, is_group};
 use super::rust_methods::CrateMethods;
 use super::rust_modules::{MentionKind, Module, ModuleId, ROOT};
 use super::rust_names::{Target, resolve};
@@ -29,7 +29,8 @@ pub(super) struct CrateGraphs<'m, 'a> {
 impl<'m, 'a> CrateGraphs<'m, 'a> {
     pub(super) fn from_imports(modules: &'m [Module<'a>]) -> Self {
         let folder = modules[ROOT].file.rsplit_once('/').expect("a root is in `src`").0;
-        let nodes = modules.iter().map(|module| containing_nodes(modules, module)).collect();
+        let nodes =
+            modules.iter().map(|module| containing_nodes(modules, module, folder)).collect();
         let mut this = Self { modules, nodes, folder, graphs: Graphs::new() };
 
         for (id, module) in modules.iter().enumerate() {
@@ -75,8 +76,11 @@ impl<'m, 'a> CrateGraphs<'m, 'a> {
 
         // A top-level module answers for all that it exports, so that nobody can reach a lower
         // layer by way of a higher one.
-        let is_other_top_level =
-            |id: &ModuleId| *id != ROOT && self.nodes[*id].first() != self.nodes[user].first();
+        let is_other_top_level = |id: &ModuleId| match self.modules[*id].path.as_slice() {
+            [] => false,
+            [name] if is_group(self.folder, name) => false,
+            _ => self.nodes[*id].first() != self.nodes[user].first(),
+        };
         let entered = resolution.way.into_iter().find(is_other_top_level);
         let used = entered.or(resolution.target.module())?;
 
@@ -101,12 +105,17 @@ impl<'m, 'a> CrateGraphs<'m, 'a> {
     }
 }
 
-fn containing_nodes(modules: &[Module], module: &Module) -> Vec<String> {
+fn containing_nodes(modules: &[Module], module: &Module, folder: &str) -> Vec<String> {
     // Below the top level, an inline module such as `mod generated` is part of its file.
     let parent = &modules[module.parent];
     if module.file == parent.file && !parent.path.is_empty() {
-        return containing_nodes(modules, parent);
+        return containing_nodes(modules, parent, folder);
     }
 
-    module.path.iter().map(|name| (*name).to_owned()).collect()
+    let mut nodes = Vec::from_iter(module.path.iter().map(|name| (*name).to_owned()));
+    if nodes.len() > 1 && is_group(folder, &nodes[0]) {
+        let group = nodes.remove(0);
+        nodes[0] = format!("{group}/{}", nodes[0]);
+    }
+    nodes
 }

@@ -3,7 +3,7 @@
 //! Such a call needs no import. If `replies.rs` holds an `impl Conversation` with `send_reply`,
 //! then `state.rs` can call `self.send_reply()`, and depends on `replies.rs` without naming it.
 //!
-//! We read tokens and know no types, so a call counts only where it identifies the method safely.
+//! We know no types, so a call counts only where it identifies the method safely.
 //! Either the code shows the type, as in `self.name()`, `Self::name` and `Type::name`, or the name
 //! is distinctive: it has several words, no other method of the crate has it, and it is not listed
 //! in `FOREIGN_METHODS`. A call such as `conversation.close()` therefore goes unnoticed.

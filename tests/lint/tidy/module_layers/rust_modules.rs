@@ -2,10 +2,10 @@
 //! crate's root. It records names as they are written, and leaves their meaning to `rust_names`.
 
 use super::graph::Sources;
-use super::rust_tokens::{Token, is_word_char, item_length, product_tokens, starts_with};
+use proc_macro2::{Delimiter, TokenStream, TokenTree};
 use std::collections::{BTreeMap, BTreeSet};
-
-const ITEM_KEYWORDS: [&str; 7] = ["fn", "struct", "enum", "trait", "type", "const", "static"];
+use syn::visit::{self, Visit};
+use syn::{Attribute, Expr, Ident, Item, UseTree};
 
 /// An index into the result of `read_crate`.
 pub(super) type ModuleId = usize;
@@ -60,9 +60,11 @@ pub(super) fn read_crate<'a>(sources: &'a Sources, root_file: &'a str) -> Vec<Mo
     let mut reader = CrateReader {
         sources,
         folder: root_file.rsplit_once('/').expect("a root is in `src`").0,
-        modules: vec![Module { file: root_file, ..Module::default() }],
+        modules: vec![Module::default()],
+        current: ROOT,
+        self_type: None,
     };
-    reader.read_code(ROOT, &product_tokens(&sources[root_file]), None);
+    reader.read_file(root_file);
     reader.modules
 }
 
@@ -70,194 +72,249 @@ struct CrateReader<'a> {
     sources: &'a Sources,
     folder: &'a str,
     modules: Vec<Module<'a>>,
+    current: ModuleId,
+    /// What `Self` stands for, inside an `impl` or a `trait`.
+    self_type: Option<ItemPath<'a>>,
+}
+
+/// The names outlive the tree of their file. They are leaked, because the process is short.
+fn name_of(ident: &Ident) -> &'static str {
+    ident.to_string().leak()
+}
+
+fn line_of(ident: &Ident) -> usize {
+    ident.span().start().line
+}
+
+fn is_test_only(attributes: &[Attribute]) -> bool {
+    let mut lists = attributes.iter().filter_map(|attribute| attribute.meta.require_list().ok());
+    lists.any(|list| list.path.is_ident("cfg") && list.tokens.to_string() == "test")
 }
 
 impl<'a> CrateReader<'a> {
-    /// Inside an `impl` or a `trait`, `self_type` is what `Self` stands for.
-    fn read_code(&mut self, id: ModuleId, tokens: &[Token<'a>], self_type: Option<&[&'a str]>) {
-        let mut rest = tokens;
+    fn module(&mut self) -> &mut Module<'a> {
+        &mut self.modules[self.current]
+    }
 
-        while let [token, next, ..] = rest {
-            let previous = tokens[..tokens.len() - rest.len()].last().map_or("", |last| last.text);
-            // Elsewhere, `impl` begins the type of an argument or of a result.
-            let begins_item = matches!(previous, "" | "{" | "}" | ";" | "]" | "unsafe");
-            let module = &mut self.modules[id];
+    fn read_file(&mut self, file: &'a str) {
+        self.module().file = file;
+        let tree = syn::parse_file(&self.sources[file]);
+        self.visit_file(&tree.unwrap_or_else(|error| panic!("{file}: {error}")));
+    }
 
-            match token.text {
-                "mod" => self.read_child_module(id, take_item(&mut rest)),
-                "impl" if begins_item => self.read_method_block(id, take_item(&mut rest)),
-                "trait" => self.read_method_block(id, take_item(&mut rest)),
-                "use" => module.read_use(&mut rest, matches!(previous, "pub" | ")")),
-                "!" if previous == "macro_rules" => {
-                    self.define_macro(id, next.text);
-                    rest = &rest[2..];
+    fn read_use(&mut self, tree: &UseTree, mut path: ItemPath<'a>, kind: MentionKind, line: usize) {
+        let (last, alias) = match tree {
+            UseTree::Path(step) => {
+                path.push(name_of(&step.ident));
+                return self.read_use(&step.tree, path, kind, line);
+            }
+            UseTree::Group(group) => {
+                for tree in &group.items {
+                    self.read_use(tree, path.clone(), kind, line);
                 }
-                word if ITEM_KEYWORDS.contains(&word) && !matches!(previous, "'" | "*") => {
-                    if self_type.is_none() {
-                        module.items.insert(next.text);
+                return;
+            }
+            UseTree::Glob(_) => {
+                self.module().globs.push(path.clone());
+                path.push("*");
+                self.module().mentions.entry((path, MentionKind::Reexport)).or_insert(line);
+                return;
+            }
+            UseTree::Name(leaf) => (name_of(&leaf.ident), None),
+            UseTree::Rename(leaf) => (name_of(&leaf.ident), Some(name_of(&leaf.rename))),
+        };
+
+        path.push(last);
+        path.retain(|segment| *segment != "self");
+        let name = alias.or(path.last().copied()).unwrap_or_default();
+        self.module().bindings.insert(name, path.clone());
+        self.module().mentions.entry((path, kind)).or_insert(line);
+    }
+
+    /// A path, a type, a constant or a called function may be another module's, but a variable is not.
+    fn read_path(&mut self, segments: &[&Ident], is_called: bool) {
+        let mut path = Vec::from_iter(segments.iter().map(|segment| name_of(segment)));
+        let line = line_of(segments[0]);
+        match path.as_slice() {
+            [name] if !is_called && !name.starts_with(char::is_uppercase) => return,
+            ["Self", name] => self.add_call(name, self.self_type.clone(), line),
+            [receiver @ .., name] if !receiver.is_empty() => {
+                self.add_call(name, Some(receiver.to_vec()), line);
+            }
+            _ => {}
+        }
+        path.retain(|segment| *segment != "self");
+        self.module().mentions.entry((path, MentionKind::Code)).or_insert(line);
+    }
+
+    fn read_method_call(&mut self, method: &Ident, is_on_self: bool) {
+        let receiver = if is_on_self { self.self_type.clone() } else { None };
+        self.add_call(name_of(method), receiver, line_of(method));
+    }
+
+    fn add_call(&mut self, name: &'a str, receiver: Option<ItemPath<'a>>, line: usize) {
+        self.module().calls.entry(MethodCall { name, receiver }).or_insert(line);
+    }
+
+    /// The arguments of a macro need not be Rust, so this looks only for paths and calls.
+    fn read_macro_arguments(&mut self, tokens: TokenStream) {
+        use TokenTree::{Group, Ident as Word, Punct};
+        let tokens = Vec::from_iter(tokens);
+        let mut rest = tokens.as_slice();
+
+        while let [first, after @ ..] = rest {
+            let before = &tokens[..tokens.len() - rest.len()];
+            rest = after;
+            if let Group(group) = first {
+                self.read_macro_arguments(group.stream());
+            }
+            let Word(word) = first else { continue };
+
+            let mut segments = vec![word];
+            while let [Punct(one), Punct(two), Word(next), after @ ..] = rest
+                && [one.as_char(), two.as_char()] == [':', ':']
+            {
+                segments.push(next);
+                rest = after;
+            }
+            let is_called =
+                matches!(rest, [Group(group), ..] if group.delimiter() == Delimiter::Parenthesis);
+            match before {
+                [.., receiver, Punct(dot)] if dot.as_char() == '.' && segments.len() == 1 => {
+                    if is_called {
+                        let is_on_self = matches!(receiver, Word(name) if name == "self");
+                        self.read_method_call(word, is_on_self);
                     }
-                    // The name that is being defined must not be read as a call.
-                    rest = &rest[if word == "fn" { 2 } else { 1 }..];
                 }
-                _ => module.read_name(&mut rest, previous, self_type),
+                _ => self.read_path(&segments, is_called),
             }
         }
     }
+}
 
-    fn read_child_module(&mut self, parent: ModuleId, declaration: &[Token<'a>]) {
-        let [_, name, body @ ..] = declaration else { return };
-        let id = self.modules.len();
-        let path = [self.modules[parent].path.as_slice(), &[name.text]].concat();
+impl Visit<'_> for CrateReader<'_> {
+    fn visit_item(&mut self, item: &Item) {
+        let (attributes, name) = match item {
+            Item::Const(item) => (&item.attrs, Some(&item.ident)),
+            Item::Enum(item) => (&item.attrs, Some(&item.ident)),
+            Item::Fn(item) => (&item.attrs, Some(&item.sig.ident)),
+            Item::Macro(item) => (&item.attrs, item.ident.as_ref()),
+            Item::Static(item) => (&item.attrs, Some(&item.ident)),
+            Item::Struct(item) => (&item.attrs, Some(&item.ident)),
+            Item::Trait(item) => (&item.attrs, Some(&item.ident)),
+            Item::Type(item) => (&item.attrs, Some(&item.ident)),
+            Item::Impl(item) => (&item.attrs, None),
+            Item::Mod(item) => (&item.attrs, None),
+            Item::Use(item) => (&item.attrs, None),
+            _ => return,
+        };
+        if is_test_only(attributes) {
+            return;
+        }
+
+        if let Some(name) = name.map(name_of) {
+            self.module().items.insert(name);
+            // An exported macro has its path in the crate's root, wherever it is defined.
+            if matches!(item, Item::Macro(_)) {
+                let path = [&["crate"], self.module().path.as_slice(), &[name]].concat();
+                self.modules[ROOT].bindings.entry(name).or_insert(path);
+            }
+        }
+        visit::visit_item(self, item);
+    }
+
+    fn visit_item_mod(&mut self, declaration: &syn::ItemMod) {
+        let name = name_of(&declaration.ident);
+        let parent = self.current;
+        let path = [self.module().path.as_slice(), &[name]].concat();
         let stem = format!("{}/{}", self.folder, path.join("/"));
-        let file = self.modules[parent].file;
-        self.modules[parent].children.insert(name.text, id);
+        let file = self.module().file;
+        self.current = self.modules.len();
+        self.modules[parent].children.insert(name, self.current);
         self.modules.push(Module { path, file, parent, ..Module::default() });
 
         let files = [format!("{stem}.rs"), format!("{stem}/mod.rs")];
-        if !starts_with(body, &[";"]) {
-            self.read_code(id, body, None);
-        } else if let Some((file, text)) = files.iter().find_map(|f| self.sources.get_key_value(f))
+        if declaration.content.is_some() {
+            visit::visit_item_mod(self, declaration);
+        } else if let Some((file, _)) = files.iter().find_map(|f| self.sources.get_key_value(f)) {
+            self.read_file(file);
+        }
+        self.current = parent;
+    }
+
+    fn visit_item_use(&mut self, item: &syn::ItemUse) {
+        let is_private = matches!(item.vis, syn::Visibility::Inherited);
+        let kind = if is_private { MentionKind::Code } else { MentionKind::Reexport };
+        self.read_use(&item.tree, Vec::new(), kind, item.use_token.span.start().line);
+    }
+
+    fn visit_item_impl(&mut self, block: &syn::ItemImpl) {
+        let mut path = Vec::new();
+        if let syn::Type::Path(named) = &*block.self_ty {
+            path.extend(named.path.segments.iter().map(|segment| name_of(&segment.ident)));
+        }
+        let inherent_type = if block.trait_.is_none() { Some(path.clone()) } else { None };
+        self.module().blocks.push(MethodBlock { inherent_type, methods: Vec::new() });
+
+        let outer = self.self_type.replace(path);
+        visit::visit_item_impl(self, block);
+        self.self_type = outer;
+    }
+
+    fn visit_item_trait(&mut self, block: &syn::ItemTrait) {
+        self.module().blocks.push(MethodBlock { inherent_type: None, methods: Vec::new() });
+
+        let outer = self.self_type.replace(vec![name_of(&block.ident)]);
+        visit::visit_item_trait(self, block);
+        self.self_type = outer;
+    }
+
+    fn visit_impl_item_fn(&mut self, method: &syn::ImplItemFn) {
+        if !is_test_only(&method.attrs) {
+            visit::visit_impl_item_fn(self, method);
+        }
+    }
+
+    fn visit_signature(&mut self, signature: &syn::Signature) {
+        if self.self_type.is_some()
+            && let Some(block) = self.module().blocks.last_mut()
         {
-            self.modules[id].file = file;
-            self.read_code(id, &product_tokens(text), None);
+            block.methods.push(name_of(&signature.ident));
+        }
+        visit::visit_signature(self, signature);
+    }
+
+    fn visit_field(&mut self, field: &syn::Field) {
+        if !is_test_only(&field.attrs) {
+            visit::visit_field(self, field);
         }
     }
 
-    fn read_method_block(&mut self, id: ModuleId, block: &[Token<'a>]) {
-        let header = words_outside_generics(block);
-        let is_trait = block[0].text == "trait";
-        let trait_end = header.iter().position(|word| *word == "for");
-        let self_type = header[trait_end.unwrap_or(0) + 1..].to_vec();
-        if is_trait {
-            self.modules[id].items.insert(block[1].text);
-        }
-        self.read_code(id, &block[1..], Some(&self_type));
+    /// `pub(in crate::a)` imports nothing.
+    fn visit_visibility(&mut self, _: &syn::Visibility) {}
 
-        let functions = block.windows(2).filter(|pair| pair[0].text == "fn");
-        self.modules[id].blocks.push(MethodBlock {
-            inherent_type: (!is_trait && trait_end.is_none()).then_some(self_type),
-            methods: functions.map(|pair| pair[1].text).collect(),
-        });
+    fn visit_path(&mut self, path: &syn::Path) {
+        self.read_path(&Vec::from_iter(path.segments.iter().map(|segment| &segment.ident)), false);
+        visit::visit_path(self, path);
     }
 
-    /// An exported macro has its path in the crate's root, wherever it is defined.
-    fn define_macro(&mut self, id: ModuleId, name: &'a str) {
-        let path = [&["crate"], self.modules[id].path.as_slice(), &[name]].concat();
-        self.modules[id].items.insert(name);
-        self.modules[ROOT].bindings.entry(name).or_insert(path);
-    }
-}
-
-impl<'a> Module<'a> {
-    fn read_use(&mut self, rest: &mut &[Token<'a>], is_public: bool) {
-        let line = rest[0].line;
-        *rest = &rest[1..];
-
-        for (path, name) in take_paths(rest, Vec::new()) {
-            let passes_on = is_public || name == "*";
-            let kind = if passes_on { MentionKind::Reexport } else { MentionKind::Code };
-            if let [parent @ .., "*"] = path.as_slice() {
-                self.globs.push(parent.to_vec());
-            } else {
-                self.bindings.insert(name, path.clone());
-            }
-            self.mentions.entry((path, kind)).or_insert(line);
-        }
-    }
-
-    /// Takes at least one token. A path, a type, a constant or a called function may be another
-    /// module's, but a variable is not.
-    fn read_name(
-        &mut self,
-        rest: &mut &[Token<'a>],
-        previous: &str,
-        self_type: Option<&[&'a str]>,
-    ) {
-        let Token { text: word, line } = rest[0];
-        let is_called = matches!(rest[1].text, "(" | "::") && word.starts_with(is_word_char);
-
-        if let [Token { text: "self", .. }, Token { text: ".", .. }, name, next, ..] = **rest
-            && matches!(next.text, "(" | "::")
+    fn visit_expr_call(&mut self, call: &syn::ExprCall) {
+        if let Expr::Path(function) = &*call.func
+            && let Some(name) = function.path.get_ident()
         {
-            self.add_call(name.text, self_type, name.line);
-            *rest = &rest[3..];
-        } else if previous == "." && is_called {
-            self.add_call(word, None, line);
-            *rest = &rest[1..];
-        } else if is_called || word.starts_with(char::is_uppercase) {
-            for (path, _) in take_paths(rest, Vec::new()) {
-                match path.as_slice() {
-                    // `pub(in crate::a)` imports nothing.
-                    _ if previous == "in" && starts_with(rest, &[")"]) => continue,
-                    ["Self", name] => self.add_call(name, self_type, line),
-                    [receiver @ .., name] if !receiver.is_empty() => {
-                        self.add_call(name, Some(receiver), line);
-                    }
-                    _ => {}
-                }
-                self.mentions.entry((path, MentionKind::Code)).or_insert(line);
-            }
-        } else {
-            *rest = &rest[1..];
+            self.read_path(&[name], true);
         }
+        visit::visit_expr_call(self, call);
     }
 
-    fn add_call(&mut self, name: &'a str, receiver: Option<&[&'a str]>, line: usize) {
-        self.calls
-            .entry(MethodCall { name, receiver: receiver.map(<[_]>::to_vec) })
-            .or_insert(line);
-    }
-}
-
-fn take_item<'t, 'a>(rest: &mut &'t [Token<'a>]) -> &'t [Token<'a>] {
-    // The comma in `trait A<B, C>` must not end the item, so the search starts at the body.
-    let body = rest.iter().position(|token| matches!(token.text, "{" | ";")).unwrap_or(0);
-    let (item, after) = rest.split_at(body + item_length(&rest[body..]));
-    *rest = after;
-    item
-}
-
-/// Reduces `impl<T: A> B<T> for c::D<T> where … {` to `impl B for c D`.
-fn words_outside_generics<'a>(block: &[Token<'a>]) -> Vec<&'a str> {
-    let mut words = Vec::new();
-    let mut depth = 0;
-
-    for token in block.iter().take_while(|token| !matches!(token.text, "{" | "where")) {
-        match token.text {
-            "<" => depth += 1,
-            ">" => depth -= 1,
-            word if depth == 0 && word.starts_with(is_word_char) => words.push(word),
-            _ => {}
-        }
-    }
-    words
-}
-
-/// Takes a path, or a tree such as `a::{b, c::d as e}`. Each path comes with the name it binds.
-fn take_paths<'a>(rest: &mut &[Token<'a>], mut path: ItemPath<'a>) -> Vec<(ItemPath<'a>, &'a str)> {
-    let take_if =
-        |rest: &mut &[Token], text| starts_with(rest, &[text]) && rest.split_off_first().is_some();
-
-    while let Some(token) = rest.split_off_first() {
-        match token.text {
-            "{" => {
-                let mut paths = Vec::new();
-                while !rest.is_empty() && !take_if(rest, "}") {
-                    paths.extend(take_paths(rest, path.clone()));
-                    take_if(rest, ",");
-                }
-                return paths;
-            }
-            "self" | "<" => {}
-            segment => path.push(segment),
-        }
-        if !take_if(rest, "::") {
-            break;
-        }
+    fn visit_expr_method_call(&mut self, call: &syn::ExprMethodCall) {
+        let is_on_self = matches!(&*call.receiver, Expr::Path(name) if name.path.is_ident("self"));
+        self.read_method_call(&call.method, is_on_self);
+        visit::visit_expr_method_call(self, call);
     }
 
-    let is_renamed = starts_with(rest, &["as"]);
-    let alias = rest.get(1).filter(|_| is_renamed).map(|token| token.text);
-    let name = alias.or(path.last().copied()).unwrap_or_default();
-    vec![(path, name)]
+    fn visit_macro(&mut self, call: &syn::Macro) {
+        self.visit_path(&call.path);
+        self.read_macro_arguments(call.tokens.clone());
+    }
 }

@@ -45,6 +45,7 @@ fn every_form_of_rust_import_counts() {
         "use crate::globbed;",
         "use crate::InRoot;",
         "crate::shout!();",
+        "table! { name => [crate::high::A] }",
         "use crate::high::PassedOn;",
         "fn f() { S { ..crate::high::defaults() } }",
         "#[cfg(test)] mod tests {} use crate::high;",
@@ -62,7 +63,7 @@ fn tests_comments_and_texts_do_not_count() {
         "use other::high;",
         "mod nested { use super::super::high; }",
         "// crate::high\n/* crate::high */",
-        r##"f("\" crate::high", r#"" crate::high"#);"##,
+        r##"f!("\" crate::high", r#"" crate::high"#);"##,
         "#[cfg(test)] use crate::{low, high};",
         "#[cfg(test)] fn f<A, B>() { crate::high::g() }",
         "#[cfg(test)] mod tests { fn f() { '}'; } use crate::high; }",
@@ -168,6 +169,7 @@ fn caller_depends_on_the_module_that_adds_a_method() {
         "fn f(low: Low) { low.send_reply() }",
         "fn f(low: Low) { low.send_reply::<u8>() }",
         "fn f() { all.map(Low::close) }",
+        "impl Low { fn f(&self) { assert!(self.close()) } }",
         "impl Low { fn f(&self) { self.close() } }",
         "impl Drop for Low { fn drop(&mut self) { Self::close(self) } }",
     ] {
@@ -209,18 +211,22 @@ fn cycle_is_reported_with_its_folder_and_its_steps() {
 }
 
 #[test]
-fn only_inherent_impls_outside_tests_are_counted() {
-    let files = [
-        ("lib.rs", "mod a; mod b; #[cfg(test)] mod c; struct S; impl S {} impl S {}"),
-        ("a.rs", "impl crate::S {}"),
-        ("b.rs", "impl Clone for S {} impl Other {} #[cfg(test)] impl S {}"),
-        ("c.rs", "impl S {}"),
-    ];
-    let sources = sources_in("src", &files);
+fn families_may_use_each_other_but_their_features_may_not() {
+    for (used, cycles) in [("access::audit", 0), ("access::accounts", 1)] {
+        let files = [
+            ("lib.rs", "mod access; mod sites;"),
+            ("access/mod.rs", "mod accounts; mod audit;"),
+            ("access/accounts.rs", "use crate::sites::setup::A;"),
+            ("sites/mod.rs", "mod setup;"),
+            ("sites/setup.rs", &format!("use crate::{used}::B;")),
+        ];
+        let sources = sources_in("services/desk/src", &files);
 
-    let found = find_files_with_impl(&read_crate(&sources, "src/lib.rs"), "S");
+        let modules = read_crate(&sources, "services/desk/src/lib.rs");
+        let graphs = CrateGraphs::from_imports(&modules).with_method_calls();
 
-    assert_eq!(found, BTreeSet::from(["src/a.rs", "src/lib.rs"]));
+        assert_eq!(find_cycle_violations(&graphs).len(), cycles, "{used}");
+    }
 }
 
 #[test]

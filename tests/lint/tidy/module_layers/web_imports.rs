@@ -1,7 +1,7 @@
 //! Finds the imports between the top-level folders and files of the web workspace. Imports of
 //! types and dynamic imports count too.
 
-use super::graph::{Import, Sources};
+use super::graph::{Import, Sources, is_group};
 use crate::resolve_relative_path;
 use std::path::Path;
 
@@ -27,7 +27,11 @@ pub(super) fn workspace_imports(sources: &Sources) -> Vec<Import> {
 }
 
 fn top_level_name(path: &Path) -> Option<String> {
-    let name = path.strip_prefix(WORKSPACE_FOLDER).ok()?.iter().next()?.to_str()?;
+    let mut parts = path.strip_prefix(WORKSPACE_FOLDER).ok()?.iter().map(|part| part.to_str());
+    let mut name = parts.next()??.to_owned();
+    if is_group(WORKSPACE_FOLDER, &name) {
+        name = format!("{name}/{}", parts.next()??);
+    }
     name.split('.').next().map(str::to_owned)
 }
 
