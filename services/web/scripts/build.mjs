@@ -21,7 +21,7 @@ import { withFieldsForSafari15, withoutStaffDecoders, withPlainIcons } from "./s
 const root = fileURLToPath(new URL("..", import.meta.url));
 const target = "es2022";
 const INBOX_TEXTS =
-  /workspace\/(?:(?:app|kit|inbox|thread|composer|copilot|tickets|channels|problems)\/)?texts\/(?!en)(\w+)/;
+  /workspace\/(?:(?:app|kit|conversations\/(?:inbox|thread|composer|tickets)|knowledge\/copilot|channels\/messengers|problems)\/)?texts\/(?!en)(\w+)/;
 /** Without these groups, the inbox would need more than 70 small files. */
 const WORKSPACE_CHUNKS = [
   { name: "shell", tags: ["$initial"], test: (id) => !/(main\.tsx|index\.html)$/.test(id) },

@@ -10,7 +10,7 @@ import { saveAppIcons } from "./app-icons.mjs";
 import { showDesignSample } from "./design-sample.mjs";
 
 const FOLDER = fileURLToPath(new URL("../../../services/docs/pictures/", import.meta.url));
-const QUESTIONS = `${FOLDER}../../web/src/workspace/settings/rules/five-questions.json`;
+const QUESTIONS = `${FOLDER}../../web/src/workspace/settings/conversations/rules/five-questions.json`;
 const SCREEN = { width: 1440, height: 800 };
 const PAGES = {
   articles: "#/articles",

@@ -141,7 +141,7 @@ test("every setting of the schema has a field, and a name for the list of change
   assert.ok(settings.length > 200);
   assert.deepEqual(settings.filter((setting) => !hasField(setting) && !SET_BY_PAGES.test(setting)), []);
   const readTexts = async (folder) => JSON.parse(await readFile(new URL(`${SOURCES}/${folder}/en.json`, import.meta.url)));
-  const texts = { ...(await readTexts("texts")), ...(await readTexts("rules/texts")) };
+  const texts = { ...(await readTexts("texts")), ...(await readTexts("conversations/rules/texts")) };
   const hasName = (member) => ["field", "action", "condition"].some((kind) => `${kind}.${member}` in texts);
   // A text such as "field.items.list" names a member only under that parent.
   const unnamed = settings.filter((setting) => !hasName(setting.split(".").slice(-2).join(".")));

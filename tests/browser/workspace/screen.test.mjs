@@ -15,7 +15,7 @@ const MIN_THREAD_SHARE = 0.6;
 const LINE_HEIGHT_PX = 21;
 const MAX_MENU_ITEMS = 11;
 /** The type of the list of notices requires a text here for each of them. */
-const NOTICE_TEXTS = new URL("../../../services/web/src/workspace/thread/notices/texts/", import.meta.url);
+const NOTICE_TEXTS = new URL("../../../services/web/src/workspace/conversations/thread/notices/texts/", import.meta.url);
 const ADDRESS = "katharina.oberhauser@lindenhof-hotels-and-resorts.example";
 const LONG_TEXT = "We open the breakfast room on Friday.\n\n".repeat(40);
 

@@ -7,12 +7,12 @@ import { beforeEach, describe, expect, it, vi } from "vitest";
 import { createThreadLines } from "../ui/thread-lines";
 import en from "../widget/texts/en.json";
 import { expectedWaitText, visitorNoticeText } from "../widget/visitor-notices";
+import { staffNoticeText } from "../workspace/conversations/thread/staff-notices";
 import { formatWaitingTime } from "../workspace/durations";
-import { formatLongestWait, listTeam } from "../workspace/live/live-data";
+import { formatLongestWait, listTeam } from "../workspace/reports/live/live-data";
 import { alex } from "../workspace/store/fake-browser";
 import { createChat } from "../workspace/store/fake-chat";
 import type { StaffChat } from "../workspace/store/staff-chat";
-import { staffNoticeText } from "../workspace/thread/staff-notices";
 import {
   anyDamagedValue,
   anySchemaMessage,

@@ -196,7 +196,7 @@ describe("the workspace", () => {
         disconnect() {}
       },
     );
-    await import("../workspace/customers/customer-column");
+    await import("../workspace/customers/records/customer-column");
     await Promise.all(FEATURES.map(({ name, Page }) => hash.includes(name) && Page.preload()));
     await forAll([anyBatchTexts], options, async (texts) => {
       const server = installFakeBrowser();

@@ -5,7 +5,10 @@ import * as fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { PanelStore } from "../widget/panel-store";
 import { createVisitorLines } from "../widget/visitor-lines";
-import { completeProviderSignIn, fetchSignInMethods } from "../workspace/account/provider-sign-in";
+import {
+  completeProviderSignIn,
+  fetchSignInMethods,
+} from "../workspace/access/account/provider-sign-in";
 import {
   createFakeSession,
   installFakeBrowser,

@@ -21,7 +21,7 @@ import {
   consumeSignInOutcome,
   providerSignInUrl,
   signInOutcomeText,
-} from "../workspace/account/provider-sign-in";
+} from "../workspace/access/account/provider-sign-in";
 import { formatElapsedTime } from "../workspace/durations";
 import { requestErrorText } from "../workspace/problems/request-error-texts";
 import {

@@ -23,7 +23,7 @@ function describePlaceholders(text: StaffText | undefined) {
 }
 
 it("finds the texts of the workspace", () => {
-  expect(folders).toContain("./thread/notices/");
+  expect(folders).toContain("./conversations/thread/notices/");
 });
 
 describe.each([...folders])("the texts of %s", (folder) => {

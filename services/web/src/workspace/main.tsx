@@ -21,9 +21,9 @@ import { StaffStore } from "./store/staff-store";
 /** A link's token is in the address's fragment, which browsers send to no server. */
 const LINK_PATTERN = /^#(link|setup)=([\w+/=-]+)/;
 
-const SignInForm = lazyComponent(() => import("./account/sign-in-form"));
-const PasswordLinkForm = lazyComponent(() => import("./account/password-link-form"));
-const SetupForm = lazyComponent(() => import("./settings/start/setup-form"));
+const SignInForm = lazyComponent(() => import("./access/account/sign-in-form"));
+const PasswordLinkForm = lazyComponent(() => import("./access/account/password-link-form"));
+const SetupForm = lazyComponent(() => import("./settings/sites/start/setup-form"));
 
 const container = document.getElementById("workspace") as HTMLElement;
 const session = new StaffSession();

@@ -4,18 +4,18 @@ import "./agent-status-menu.css";
 import type { AgentStatus } from "@frontdesk/client/staff";
 import { CheckIcon, CircleDotIcon, LogOutIcon, UserRoundIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
-import { getPictureUrl } from "../agents/agent-avatar";
-import { AGENT_STATUSES, agentStatusName } from "../agents/agent-status";
 import { Avatar, Button, bindText, Form, FormDialog, Labeled, Popover, Switch } from "../kit";
 import { LanguageChooser } from "../language-chooser";
 import { useCommands } from "../navigation/commands";
 import { lazyComponent } from "../navigation/lazy";
-import { usePush } from "../push/use-push";
 import { useWorkspace } from "../store/use-workspace";
+import { getPictureUrl } from "../team/agents/agent-avatar";
+import { AGENT_STATUSES, agentStatusName } from "../team/agents/agent-status";
+import { usePush } from "../team/push/use-push";
 import { t } from "../texts";
 
-const ProfileDialog = lazyComponent(() => import("../account/profile-dialog"));
-const PushSwitches = lazyComponent(() => import("../push/push-switches"));
+const ProfileDialog = lazyComponent(() => import("../access/account/profile-dialog"));
+const PushSwitches = lazyComponent(() => import("../team/push/push-switches"));
 
 export function AgentStatusMenu() {
   const store = useWorkspace();

@@ -4,7 +4,7 @@
 import { XIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { useStore } from "../../ui/observable-store";
-import { useCurrentChannels } from "../channels/use-current-channels";
+import { useCurrentChannels } from "../channels/messengers/use-current-channels";
 import { Button, IconButton, Notice } from "../kit";
 import { pageVersion } from "../navigation/page-version";
 import { routeHref, useRoute } from "../navigation/router";

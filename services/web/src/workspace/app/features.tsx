@@ -10,17 +10,17 @@ import {
   SettingsIcon,
   UsersRoundIcon,
 } from "lucide-preact";
-import { ROOMS_FEATURE } from "../rooms/feature";
 import { type Feature, lazyPage } from "../store/feature";
+import { ROOMS_FEATURE } from "../team/rooms/feature";
 import { t } from "./texts";
 
-export const InboxPage = lazyPage(() => import("../inbox/inbox-page"));
-const SearchPage = lazyPage(() => import("../search/search-page"));
-const CustomersPage = lazyPage(() => import("../customers/customers-page"));
-const ArticlesPage = lazyPage(() => import("../articles/articles-page"));
-const ReviewsPage = lazyPage(() => import("../reviews/reviews-page"));
-const LivePage = lazyPage(() => import("../live/live-page"));
-const ReportsPage = lazyPage(() => import("../reports/reports-page"));
+export const InboxPage = lazyPage(() => import("../conversations/inbox/inbox-page"));
+const SearchPage = lazyPage(() => import("../conversations/search/search-page"));
+const CustomersPage = lazyPage(() => import("../customers/records/customers-page"));
+const ArticlesPage = lazyPage(() => import("../knowledge/articles/articles-page"));
+const ReviewsPage = lazyPage(() => import("../reports/reviews/reviews-page"));
+const LivePage = lazyPage(() => import("../reports/live/live-page"));
+const ReportsPage = lazyPage(() => import("../reports/statistics/reports-page"));
 const SettingsPage = lazyPage(() => import("../settings/settings-page"));
 
 export const FEATURES: readonly Feature[] = [

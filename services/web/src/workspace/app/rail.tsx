@@ -2,12 +2,12 @@
 
 import { CircleHelpIcon, KeyboardIcon, MenuIcon, SearchIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { MissedOffersMenu } from "../conversations/offers/missed-offers-menu";
 import { FrontdeskLogo } from "../frontdesk-logo";
 import { IconButton, Menu } from "../kit";
 import { keysLabel, useCommands } from "../navigation/commands";
 import { lazyComponent } from "../navigation/lazy";
 import { navigate, useCurrentPageTitle, useRoute } from "../navigation/router";
-import { MissedOffersMenu } from "../offers/missed-offers-menu";
 import type { Feature, RailCount } from "../store/feature";
 import type { StaffStore } from "../store/staff-store";
 import { useWorkspace } from "../store/use-workspace";
@@ -19,8 +19,8 @@ const TOOL_PRELOAD_DELAY_MS = 2_000;
 /** A phone's bar has no room for all features of a supervisor. */
 const FOLDED_FEATURES = ["articles", "reviews", "reports", "settings"];
 
-const CommandPalette = lazyComponent(() => import("../search/command-palette"));
-const ShortcutSheet = lazyComponent(() => import("../search/shortcut-sheet"));
+const CommandPalette = lazyComponent(() => import("../conversations/search/command-palette"));
+const ShortcutSheet = lazyComponent(() => import("../conversations/search/shortcut-sheet"));
 
 export function Rail() {
   const store = useWorkspace();

@@ -4,12 +4,12 @@
 import "./shell.css";
 import { CircleAlertIcon, LockIcon, SignpostIcon } from "lucide-preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
-import { InboxCommands } from "../inbox/inbox-commands";
+import { InboxCommands } from "../conversations/inbox/inbox-commands";
+import { OfferCards } from "../conversations/offers/offer-cards";
 import { Button, EmptyState } from "../kit";
 import { lazyComponent } from "../navigation/lazy";
 import { pageVersion } from "../navigation/page-version";
 import { useRoute } from "../navigation/router";
-import { OfferCards } from "../offers/offer-cards";
 import type { StaffStore } from "../store/staff-store";
 import { StoreContext, useFrames, useStaffStore, useWorkspace } from "../store/use-workspace";
 import { Banners } from "./banners";
@@ -17,7 +17,7 @@ import { FEATURES, InboxPage } from "./features";
 import { Rail } from "./rail";
 import { t } from "./texts";
 
-const SignInAgainDialog = lazyComponent(() => import("../account/sign-in-again-dialog"));
+const SignInAgainDialog = lazyComponent(() => import("../access/account/sign-in-again-dialog"));
 
 export function Shell({ store }: { store: StaffStore }) {
   // An offer may ring on any page, and the server may have a new version by then.

@@ -50,106 +50,106 @@ function onePage(...parts: Parameters<typeof entry>) {
 
 export type MenuEntry = ReturnType<typeof entry>;
 
-const loadWebhookPages = () => import("./webhooks/webhooks-page");
+const loadWebhookPages = () => import("./integrations/webhooks/webhooks-page");
 
 /** The menu fills a laptop's window, so a new page joins the entry that fits its task. */
 const GROUPS = {
   start: [
     entry(
       RocketIcon,
-      page("start", () => import("./start/start-page")),
+      page("start", () => import("./sites/start/start-page")),
     ),
   ],
   channels: [
     entry(
       MessageCircleIcon,
-      page("widget", () => import("./widget/widget-page")),
-      page("installation", () => import("./sites/installation-page")),
-      page("greetings", () => import("./rules/greetings-page")),
+      page("widget", () => import("./sites/widget/widget-page")),
+      page("installation", () => import("./sites/installation/installation-page")),
+      page("greetings", () => import("./conversations/rules/greetings-page")),
     ),
     entry(
       MailIcon,
-      page("email", () => import("./email/email-page")),
+      page("email", () => import("./channels/email/email-page")),
     ),
     entry(
       MessagesSquareIcon,
-      page("channels", () => import("./channels/channels-page")),
+      page("channels", () => import("./channels/messengers/channels-page")),
     ),
   ],
   team: [
     entry(
       UsersIcon,
-      page("people", () => import("./people/people-page")),
+      page("people", () => import("./access/people/people-page")),
     ),
     onePage(
       LayersIcon,
-      page("queues", () => import("./queues/queues-page")),
-      page("routes", () => import("./rules/routes-page")),
+      page("queues", () => import("./conversations/queues/queues-page")),
+      page("routes", () => import("./conversations/rules/routes-page")),
     ),
     entry(
       ClockIcon,
-      page("hours", () => import("./queues/hours-page")),
+      page("hours", () => import("./conversations/queues/hours-page")),
     ),
     entry(
       TimerIcon,
-      page("sla", () => import("./queues/sla-page")),
+      page("sla", () => import("./conversations/queues/sla-page")),
     ),
     entry(
       TextCursorInputIcon,
-      page("fields", () => import("./fields/fields-page")),
+      page("fields", () => import("./conversations/fields/fields-page")),
     ),
     onePage(
       StarIcon,
-      page("csat", () => import("./rules/csat-page")),
-      page("scorecards", () => import("./reviews/scorecards-page")),
+      page("csat", () => import("./conversations/rules/csat-page")),
+      page("scorecards", () => import("./reports/reviews/scorecards-page")),
     ),
   ],
   automation: [
     entry(
       BotIcon,
-      page("assistant", () => import("./assistant/assistant-page")),
-      page("actions", () => import("./actions/actions-page")),
-      page("tests", () => import("./assistant/tests-page")),
-      page("models", () => import("./models/models-page")),
+      page("assistant", () => import("./knowledge/assistant/assistant-page")),
+      page("actions", () => import("./knowledge/actions/actions-page")),
+      page("tests", () => import("./knowledge/assistant/tests-page")),
+      page("models", () => import("./knowledge/models/models-page")),
     ),
     entry(
       ZapIcon,
-      page("rules", () => import("./rules/rules-page")),
-      page("questions", () => import("./rules/questions-page")),
+      page("rules", () => import("./conversations/rules/rules-page")),
+      page("questions", () => import("./conversations/rules/questions-page")),
     ),
     entry(
       SquareSlashIcon,
-      page("replies", () => import("./rules/replies-page")),
+      page("replies", () => import("./conversations/rules/replies-page")),
     ),
   ],
   desk: [
     onePage(
       SlidersHorizontalIcon,
-      page("general", () => import("./general/general-page")),
-      page("history", () => import("./history/history-page")),
+      page("general", () => import("./sites/general/general-page")),
+      page("history", () => import("./sites/history/history-page")),
     ),
     entry(
       ShieldIcon,
-      page("privacy", () => import("./general/privacy-page")),
-      page("audit", () => import("./audit/audit-page")),
+      page("privacy", () => import("./customers/privacy/privacy-page")),
+      page("audit", () => import("./access/audit/audit-page")),
     ),
     entry(
       BanIcon,
-      page("spam", () => import("./general/spam-page")),
+      page("spam", () => import("./access/spam/spam-page")),
     ),
     onePage(
       BlocksIcon,
       page("cards", async () => ({ default: (await loadWebhookPages()).CardsPage })),
       page("webhooks", async () => ({ default: (await loadWebhookPages()).WebhooksPage })),
-      page("keys", () => import("./sites/api-keys-page")),
+      page("keys", () => import("./sites/installation/api-keys-page")),
     ),
     entry(
       ImportIcon,
-      page("import", () => import("./import/import-page")),
+      page("import", () => import("./integrations/import/import-page")),
     ),
     entry(
       HeartPulseIcon,
-      page("health", () => import("./health/health-page")),
+      page("health", () => import("./team/health/health-page")),
     ),
   ],
 };

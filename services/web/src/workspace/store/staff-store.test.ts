@@ -1,7 +1,7 @@
 import { type ConversationState, HttpError, type ServerFrame } from "@frontdesk/client/staff";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { type FakeChatServer, runPendingPromises } from "../../fuzz/client-test-helpers";
-import { resolveConversation } from "../thread/actions/conversation-changes";
+import { resolveConversation } from "../conversations/thread/actions/conversation-changes";
 import {
   ada,
   alex,

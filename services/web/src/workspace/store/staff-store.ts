@@ -29,8 +29,8 @@ import {
 import { ConnectionWarning } from "../../ui/connection-warning";
 import { ObservableStore } from "../../ui/observable-store";
 import { conversationHref, navigate, routeHref } from "../navigation/router";
-import { Notifier } from "../notifications/notifier";
 import { requestErrorText } from "../problems/request-error-texts";
+import { Notifier } from "../team/notifications/notifier";
 import { t } from "../texts";
 import { StoredDrafts } from "./chat-drafts";
 import type { Feature } from "./feature";

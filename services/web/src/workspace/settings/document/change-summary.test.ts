@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { withTemplate } from "../rules/rule-document";
+import { withTemplate } from "../conversations/rules/rule-document";
 import {
   inSiteLanguages,
   listQuestionTemplates,
   listSurveyTemplates,
-} from "../rules/rule-templates";
+} from "../conversations/rules/rule-templates";
 import { summarizeChanges } from "./change-summary";
 
 const EMPTY = { rules: [], questions: [] };

@@ -2,11 +2,16 @@
 
 import { describeDuration, parseDuration } from "../../document-durations";
 import { languageName, PAGE_LANGUAGE } from "../../page-language";
-import { calendarTitle } from "../queues/calendar-title";
-import { describeDate, isDate, isWeekday, weekdayName } from "../queues/opening-hours";
-import { pageOfRule, type Rule } from "../rules/rule-document";
-import { shorten, targetTitle, textForStaff } from "../rules/rule-sentences";
-import { t as ruleText } from "../rules/texts";
+import { calendarTitle } from "../conversations/queues/calendar-title";
+import {
+  describeDate,
+  isDate,
+  isWeekday,
+  weekdayName,
+} from "../conversations/queues/opening-hours";
+import { pageOfRule, type Rule } from "../conversations/rules/rule-document";
+import { shorten, targetTitle, textForStaff } from "../conversations/rules/rule-sentences";
+import { t as ruleText } from "../conversations/rules/texts";
 import { t } from "../texts";
 import { itemName, type NamedPath, namedItems } from "./document-changes";
 import { type DocumentPath, getAtPath, type JsonObject } from "./document-path";

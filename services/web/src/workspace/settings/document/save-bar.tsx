@@ -2,11 +2,11 @@
 // saving.
 
 import { useEffect, useState } from "preact/hooks";
+import { pageOfRule } from "../conversations/rules/rule-document";
 import { Button, Dialog, FormDialog, ProblemText } from "../kit";
 import { focusField } from "../kit/page";
 import { pageOfSetting } from "../page-list";
 import { settingsHref, useSettingsRoute } from "../routing";
-import { pageOfRule } from "../rules/rule-document";
 import { useDocument, useSettings } from "../settings-store";
 import { t } from "../texts";
 import { ChangeList } from "./change-list";

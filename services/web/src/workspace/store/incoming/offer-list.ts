@@ -11,7 +11,7 @@ import {
 } from "@frontdesk/client/decode";
 import type { OfferPush } from "@frontdesk/client/staff";
 import { readStoredJson, removeStoredKey, writeStoredJson } from "../../../ui/browser-storage";
-import type { Notifier } from "../../notifications/notifier";
+import type { Notifier } from "../../team/notifications/notifier";
 import { t } from "../../texts";
 import { getCustomerName } from "../customer-name";
 

@@ -1,0 +1,70 @@
+// The content of one card. Its texts come from another server, so they are never read as markup.
+
+import "./cards.css";
+import type { Customer } from "@frontdesk/client/api";
+import { RefreshCwIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { parseWebAddress } from "../../../ui/links";
+import { Button, Loading, ProblemText } from "../../kit";
+import { Property } from "../../kit/property";
+import { PAGE_LANGUAGE } from "../../page-language";
+import { hasCode } from "../../problems/problem-cause";
+import { requestErrorText } from "../../problems/request-error-texts";
+import { listFinishedWrites } from "../../store/shop-actions";
+import { useQuery, useWorkspace } from "../../store/use-workspace";
+import { t } from "./texts";
+
+export default function CustomerCard({ name, customer }: { name: string; customer: Customer }) {
+  const [attempt, setAttempt] = useState(0);
+  const verified = customer.addresses?.filter((address) => address.verified);
+  const lastWrite = listFinishedWrites(useWorkspace().chats.selected?.events).at(-1);
+  // The answer about an earlier identity must not stay while the next one loads.
+  const key = JSON.stringify([attempt, lastWrite?.seq, customer.externalId, verified]);
+  return (
+    <div class="customer-card stack">
+      <CardAnswer key={key} name={name} customerId={customer.customerId} />
+      {(customer.externalId || verified?.[0]) && (
+        <Button class="ghost small" onClick={() => setAttempt(attempt + 1)}>
+          <RefreshCwIcon /> {t("reload")}
+        </Button>
+      )}
+    </div>
+  );
+}
+
+function CardAnswer({ name, customerId = "" }: { name: string; customerId?: string }) {
+  const { data, error } = useQuery("GetCard", { name, customerId, language: PAGE_LANGUAGE });
+  if (error) return <ProblemText>{requestErrorText(error)}</ProblemText>;
+  if (!data) return <Loading rows={3} />;
+  if (data.error)
+    return (
+      <ProblemText>
+        {t(hasCode(data.errorCause, "receiver_timed_out") ? "late" : "failed")}
+      </ProblemText>
+    );
+  if (data.withheld) return <p class="muted">{t("withheld")}</p>;
+  if (!data.sections?.length)
+    return <p class="muted">{t(data.unverified ? "unverified" : "empty")}</p>;
+  return data.sections.map(({ title, link, rows = [] }, index) => (
+    <div key={index}>
+      {title && <h3>{withLink(title, link)}</h3>}
+      <dl class="properties">
+        {rows.map((row, position) => (
+          <Property key={position} name={row.label ?? ""}>
+            {withLink(row.value, row.link)}
+          </Property>
+        ))}
+      </dl>
+    </div>
+  ));
+}
+
+function withLink(text = "", link = "") {
+  const href = link && parseWebAddress(link);
+  if (!href) return text;
+  return (
+    <a href={href} target="_blank" rel="noopener noreferrer nofollow">
+      {text}
+    </a>
+  );
+}

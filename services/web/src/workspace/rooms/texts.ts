@@ -1,4 +1,0 @@
-import { loadTexts } from "../load-texts";
-import en from "./texts/en.json";
-
-export const t = await loadTexts(en, import.meta.glob(["./texts/*.json", "!./texts/en.json"]));

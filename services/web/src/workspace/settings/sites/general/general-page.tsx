@@ -1,0 +1,18 @@
+// The settings of the whole site: its name, its languages and the address of its help centre.
+
+import { Card, Page, Setting } from "../../kit";
+import { t } from "../../texts";
+
+export default function GeneralPage() {
+  return (
+    <Page title={t("page.general")}>
+      <Card title={t("yourSite")}>
+        <Setting path={["title"]} />
+        <Setting path={["languages"]} />
+      </Card>
+      <Card title={t("field.help_centre")}>
+        <Setting path={["help_centre", "domain"]} />
+      </Card>
+    </Page>
+  );
+}
