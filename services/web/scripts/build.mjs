@@ -109,7 +109,7 @@ await buildScript("loader", "src/widget/loader/main.ts", "iife");
 await buildScript("app", "src/widget/app.tsx", "es");
 await buildScript("invitations", "src/widget/invitations/inviter.ts", "es");
 await buildScript("visits", "src/widget/visits/visit-recorder.ts", "es");
-await buildScript("markdown", "src/ui/markdown-lexer.ts", "es");
+await buildScript("markdown", "src/ui/text/markdown-lexer.ts", "es");
 await buildScript("help-page", "src/help/help-page.ts", "iife");
 await buildTexts();
 writeHelpTexts(root);

@@ -11,7 +11,7 @@ import { chooseAction, sendByKey } from "../support/user-actions.mjs";
 import { findComposer, setUpWorkspaceFixture } from "../support/workspace-fixture.mjs";
 
 const REGISTRY = new URL(
-  "../../../services/web/src/workspace/store/undoable-actions.json",
+  "../../../services/web/src/workspace/store/actions/undoable-actions.json",
   import.meta.url,
 );
 const RUNS = Number(process.env.UNDO_RUNS ?? 1);

@@ -16,7 +16,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../ui/buttons";
 import { useStore } from "../ui/observable-store";
 import { playTones } from "../ui/tones";
-import { PAGE_LANGUAGE } from "../workspace/page-language";
+import { PAGE_LANGUAGE } from "../workspace/language/page-language";
 import { CallSession, SOURCES, type Source } from "./call-session";
 import { t } from "./texts";
 import "./call.css";

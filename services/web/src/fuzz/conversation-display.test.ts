@@ -4,15 +4,15 @@ import { decodeServerBatch } from "@frontdesk/client/decode";
 import { applyBoardPush, type ConversationEvent, type OutboxEntry } from "@frontdesk/client/staff";
 import * as fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import { createThreadLines } from "../ui/thread-lines";
+import { createThreadLines } from "../ui/thread/thread-lines";
 import en from "../widget/texts/en.json";
 import { expectedWaitText, visitorNoticeText } from "../widget/visitor-notices";
-import { staffNoticeText } from "../workspace/conversations/thread/staff-notices";
-import { formatWaitingTime } from "../workspace/durations";
+import { staffNoticeText } from "../workspace/conversations/thread/messages/staff-notices";
+import { formatWaitingTime } from "../workspace/language/durations";
 import { formatLongestWait, listTeam } from "../workspace/reports/live/live-data";
+import { createChat } from "../workspace/store/chat/fake-chat";
+import type { StaffChat } from "../workspace/store/chat/staff-chat";
 import { alex } from "../workspace/store/fake-browser";
-import { createChat } from "../workspace/store/fake-chat";
-import type { StaffChat } from "../workspace/store/staff-chat";
 import {
   anyDamagedValue,
   anySchemaMessage,

@@ -16,7 +16,7 @@ import {
 } from "../workspace/store/fake-browser";
 import { OwnAgentStatus } from "../workspace/store/incoming/own-agent-status";
 import { StaffRequestList } from "../workspace/store/incoming/staff-requests";
-import { StaffSession } from "../workspace/store/staff-session";
+import { StaffSession } from "../workspace/store/session/staff-session";
 import { StaffStore } from "../workspace/store/staff-store";
 import {
   anyDamagedValue,

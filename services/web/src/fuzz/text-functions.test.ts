@@ -13,22 +13,22 @@ import {
   formatTimeOfDay,
   initials,
 } from "../ui/format";
-import { splitTextAtLinks } from "../ui/link-finder";
-import { showTextParts } from "../ui/linked-text";
-import { parseWebAddress } from "../ui/links";
+import { splitTextAtLinks } from "../ui/text/link-finder";
+import { showTextParts } from "../ui/text/linked-text";
+import { parseWebAddress } from "../ui/text/links";
 import { chooseLanguage, fillPlaceholders } from "../widget/widget-texts";
 import {
   consumeSignInOutcome,
   providerSignInUrl,
   signInOutcomeText,
 } from "../workspace/access/account/provider-sign-in";
-import { formatElapsedTime } from "../workspace/durations";
+import { formatElapsedTime } from "../workspace/language/durations";
 import { requestErrorText } from "../workspace/problems/request-error-texts";
 import {
   findMentionedColleagueIds,
   findMentionQuery,
   searchColleagues,
-} from "../workspace/store/mentions";
+} from "../workspace/store/chat/mentions";
 import { anyText, FUZZ_RUNS, forAll, loadCorpus, toExamples } from "./client-test-helpers";
 
 const corpusTexts = loadCorpus("texts") as string[];

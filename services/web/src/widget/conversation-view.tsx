@@ -3,11 +3,11 @@
 import type { Chat, Participant } from "@frontdesk/client";
 import { CheckCheckIcon, CheckIcon, CircleAlertIcon, ClockIcon } from "lucide-preact";
 import { useMemo } from "preact/hooks";
-import { AttachmentView } from "../ui/attachment-view";
+import { AttachmentView } from "../ui/files/attachment-view";
 import { formatDay, formatTimeOfDay } from "../ui/format";
-import { MessageText } from "../ui/markdown-text";
-import { isAssistantStep, type MessageLine, type ThreadLine } from "../ui/thread-lines";
-import { useThreadScroll } from "../ui/thread-scroll";
+import { MessageText } from "../ui/text/markdown-text";
+import { isAssistantStep, type MessageLine, type ThreadLine } from "../ui/thread/thread-lines";
+import { useThreadScroll } from "../ui/thread/thread-scroll";
 import { FailedMessage } from "./failed-message";
 import type { PanelStore } from "./panel-store";
 import { OpenQuestion } from "./questions/open-question";

@@ -1,6 +1,6 @@
 // Says why a visitor's message was not sent, and offers another attempt.
 
-import type { MessageLine } from "../ui/thread-lines";
+import type { MessageLine } from "../ui/thread/thread-lines";
 import type { PanelStore } from "./panel-store";
 import { reasonText, rejectionText, useDelivery } from "./use-delivery";
 

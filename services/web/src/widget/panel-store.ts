@@ -11,9 +11,9 @@ import {
 } from "@frontdesk/client";
 import { methods } from "@frontdesk/client/api";
 import { ConnectionWarning } from "../ui/connection-warning";
-import type { FetchVerdict } from "../ui/file-verdict";
+import type { FetchVerdict } from "../ui/files/file-verdict";
 import { ObservableStore } from "../ui/observable-store";
-import type { MessageLine } from "../ui/thread-lines";
+import type { MessageLine } from "../ui/thread/thread-lines";
 import { type ArticleName, findArticleName } from "./help/article-html";
 import type { AcceptedInvitation, WidgetHost } from "./loader-contract";
 import { postAnonymously } from "./post-anonymously";

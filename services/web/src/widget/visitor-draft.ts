@@ -3,8 +3,8 @@
 
 import type { Chat, Frontdesk } from "@frontdesk/client";
 import { decodeJson } from "@frontdesk/client/decode";
-import { decodeStoredFiles, FileContents } from "../ui/stored-files";
-import { UploadList } from "../ui/uploads";
+import { decodeStoredFiles, FileContents } from "../ui/files/stored-files";
+import { UploadList } from "../ui/files/uploads";
 import type { SiteStorage } from "./site-storage";
 
 const MAX_FILE_LIST_LENGTH = 1_000_000;

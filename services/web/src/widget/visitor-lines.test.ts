@@ -1,6 +1,6 @@
 import type { Chat, Message } from "@frontdesk/client";
 import { expect, it } from "vitest";
-import { markdownToText } from "../ui/markdown-lexer";
+import { markdownToText } from "../ui/text/markdown-lexer";
 import en from "./texts/en.json";
 import { writeTranscript } from "./visitor-lines";
 

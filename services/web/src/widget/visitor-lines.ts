@@ -2,7 +2,7 @@
 // visitor is asked for an address. Pure.
 
 import type { Chat, ChatState, Message, UnservedReason } from "@frontdesk/client";
-import { arrangeThreadLines, type MessageLine, type ThreadLine } from "../ui/thread-lines";
+import { arrangeThreadLines, type MessageLine, type ThreadLine } from "../ui/thread/thread-lines";
 import { answerText, pastQuestionText } from "./questions/answer-texts";
 import en from "./texts/en.json";
 import { staffName, visitorNoticeText } from "./visitor-notices";

@@ -9,13 +9,13 @@ import { ReloadBanner } from "./app/banners";
 import { FEATURES } from "./app/features";
 import { Shell } from "./app/shell";
 import { installTooltips } from "./kit/floating";
+import { PAGE_LANGUAGE } from "./language/page-language";
 import { handleShortcut } from "./navigation/commands";
 import { lazyComponent } from "./navigation/lazy";
 import { handOverOauthAnswer } from "./navigation/oauth-window";
 import { navigate } from "./navigation/router";
 import { handOverSignInOutcome } from "./navigation/sign-in-window";
-import { PAGE_LANGUAGE } from "./page-language";
-import { StaffSession } from "./store/staff-session";
+import { StaffSession } from "./store/session/staff-session";
 import { StaffStore } from "./store/staff-store";
 
 /** A link's token is in the address's fragment, which browsers send to no server. */

@@ -2,7 +2,7 @@
 // fail on pages with Trusted Types. Only the tags and attributes below reach the site's page.
 
 import { type ComponentChild, h } from "preact";
-import { decodeEntities } from "../../ui/html-entities";
+import { decodeEntities } from "../../ui/text/html-entities";
 
 const TAG =
   /^<(\/?)(a|p|h[2-6r]|[uo]l|li|br|em|strong|del|pre|code|img|blockquote|table|thead|tbody|t[rhd])[ >]/;

@@ -4,7 +4,7 @@
 import type { ConsentText } from "@frontdesk/client";
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { parseWebAddress } from "../../ui/links";
+import { parseWebAddress } from "../../ui/text/links";
 import { countExcessCharacters } from "../../ui/text-limit";
 import { directionOfField, excessText, FieldError, FormField, SendButton } from "../form-field";
 import type { PanelStore } from "../panel-store";

@@ -5,7 +5,7 @@ import type { AgentStatus } from "@frontdesk/client/staff";
 import { CheckIcon, CircleDotIcon, LogOutIcon, UserRoundIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
 import { Avatar, Button, bindText, Form, FormDialog, Labeled, Popover, Switch } from "../kit";
-import { LanguageChooser } from "../language-chooser";
+import { LanguageChooser } from "../kit/language-chooser";
 import { useCommands } from "../navigation/commands";
 import { lazyComponent } from "../navigation/lazy";
 import { useWorkspace } from "../store/use-workspace";

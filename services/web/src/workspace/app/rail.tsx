@@ -3,8 +3,8 @@
 import { CircleHelpIcon, KeyboardIcon, MenuIcon, SearchIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { MissedOffersMenu } from "../conversations/offers/missed-offers-menu";
-import { FrontdeskLogo } from "../frontdesk-logo";
 import { IconButton, Menu } from "../kit";
+import { FrontdeskLogo } from "../kit/frontdesk-logo";
 import { keysLabel, useCommands } from "../navigation/commands";
 import { lazyComponent } from "../navigation/lazy";
 import { navigate, useCurrentPageTitle, useRoute } from "../navigation/router";

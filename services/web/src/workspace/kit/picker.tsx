@@ -3,7 +3,7 @@
 import { PlusIcon } from "lucide-preact";
 import { type ComponentChildren, Fragment, type RenderableProps } from "preact";
 import { useId, useLayoutEffect, useState } from "preact/hooks";
-import { foldText } from "../../ui/fold-text";
+import { foldText } from "../../ui/text/fold-text";
 import { Dialog } from "./dialog";
 import { ItemContent } from "./menu";
 import { Popover, type TriggerProps } from "./popover";

@@ -1,7 +1,7 @@
 // A row with a name and a value, for a description list.
 
 import type { ComponentChildren } from "preact";
-import { parseWebAddress } from "../../ui/links";
+import { parseWebAddress } from "../../ui/text/links";
 
 /** Shows nothing without a value. */
 export function Property({ name, children }: { name: string; children: ComponentChildren }) {

@@ -4,7 +4,7 @@
 // "obrien" for O’Brien, and "lilei" or "ll" for 李雷.
 
 import { useEffect, useState } from "preact/hooks";
-import { foldText } from "../../ui/fold-text";
+import { foldText } from "../../ui/text/fold-text";
 
 const HAN = /\p{Script=Han}/u;
 const SPELLED_OUT: Record<string, string> = { ä: "ae", ö: "oe", ü: "ue", ø: "oe", å: "aa" };

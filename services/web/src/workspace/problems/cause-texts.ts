@@ -1,8 +1,8 @@
 // Translates the reason of an error or a problem. A test compares the texts with the schema.
 
 import type { ProblemCause } from "@frontdesk/client/api";
-import { describeDuration, parseDuration } from "../document-durations";
-import { PAGE_LANGUAGE } from "../page-language";
+import { describeDuration, parseDuration } from "../language/document-durations";
+import { PAGE_LANGUAGE } from "../language/page-language";
 import { hasCode, isAboutRequestId } from "./problem-cause";
 import { t } from "./texts";
 

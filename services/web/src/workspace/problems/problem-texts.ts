@@ -1,7 +1,7 @@
 // The texts of problems in forms. An English page falls back on the server's own words.
 
 import { type FieldProblem, HttpError } from "@frontdesk/client/api";
-import { TEXTS_LANGUAGE } from "../page-language";
+import { TEXTS_LANGUAGE } from "../language/page-language";
 import { translateCause } from "./cause-texts";
 import { causeOfError } from "./problem-cause";
 import { requestErrorText } from "./request-error-texts";

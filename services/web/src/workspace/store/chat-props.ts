@@ -1,6 +1,6 @@
 // The props of components that show one chat.
 
-import type { StaffChat } from "./staff-chat";
+import type { StaffChat } from "./chat/staff-chat";
 import type { StaffStore } from "./staff-store";
 
 export interface ChatProps {

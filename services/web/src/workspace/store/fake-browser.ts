@@ -14,7 +14,7 @@ import {
   FakeStorage,
   runPendingPromises,
 } from "../../fuzz/client-test-helpers";
-import type { StaffSession } from "./staff-session";
+import type { StaffSession } from "./session/staff-session";
 
 export const alex: Participant = { kind: "PARTICIPANT_KIND_AGENT", id: "alex", name: "Alex" };
 export const sam: Participant = { kind: "PARTICIPANT_KIND_SUPERVISOR", id: "sam", name: "Sam" };

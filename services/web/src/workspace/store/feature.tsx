@@ -4,7 +4,7 @@ import type { ComponentType } from "preact";
 import { Loading } from "../kit";
 import type { UngroupedCommand } from "../navigation/commands";
 import { type LoadComponent, lazyComponent } from "../navigation/lazy";
-import type { StaffChat } from "./staff-chat";
+import type { StaffChat } from "./chat/staff-chat";
 import type { StaffStore } from "./staff-store";
 
 export interface Feature {

@@ -8,10 +8,10 @@ import type {
   TurnState,
 } from "@frontdesk/client/staff";
 import { t } from "../texts";
-import { findDeclinedTransfer } from "./declined-transfer";
+import { findDeclinedTransfer } from "./chat/declined-transfer";
+import { isVisitorMessage, StaffChat } from "./chat/staff-chat";
 import { shareReadMark } from "./other-tabs";
 import { pacedTask, serialTask } from "./serial-task";
-import { isVisitorMessage, StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
 
 /** With the live chats, these two stay below the 100 conversations that a Hello can resume. */

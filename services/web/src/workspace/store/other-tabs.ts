@@ -2,7 +2,7 @@
 // that were dismissed.
 
 import { writeStoredText } from "../../ui/browser-storage";
-import type { StaffChat } from "./staff-chat";
+import type { StaffChat } from "./chat/staff-chat";
 import type { StaffStore } from "./staff-store";
 
 const READ_MARK_KEY = "frontdesk:workspace:read-mark";

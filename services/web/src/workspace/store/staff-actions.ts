@@ -9,7 +9,7 @@ import {
   type ServerFrame,
 } from "@frontdesk/client/staff";
 import { requestErrorText } from "../problems/request-error-texts";
-import type { StaffChat } from "./staff-chat";
+import type { StaffChat } from "./chat/staff-chat";
 import type { StaffStore } from "./staff-store";
 
 export class StaffActions {

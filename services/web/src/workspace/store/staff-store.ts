@@ -32,7 +32,6 @@ import { conversationHref, navigate, routeHref } from "../navigation/router";
 import { requestErrorText } from "../problems/request-error-texts";
 import { Notifier } from "../team/notifications/notifier";
 import { t } from "../texts";
-import { StoredDrafts } from "./chat-drafts";
 import type { Feature } from "./feature";
 import { FollowedChats } from "./followed-chats";
 import { AlertList } from "./incoming/alert-list";
@@ -44,11 +43,12 @@ import { StaffRequestList, staffRequestTitle } from "./incoming/staff-requests";
 import { ViewList } from "./incoming/view-list";
 import { WaitingCount } from "./incoming/waiting-count";
 import { applyChangeOfOtherTab } from "./other-tabs";
-import { OutboxFiles } from "./outbox-files";
-import { ReplyOriginals } from "./reply-originals";
+import type { StaffSession } from "./session/staff-session";
+import { extendTokenOnInput } from "./session/token-extension";
 import { getRequestKind, StaffActions } from "./staff-actions";
-import type { StaffSession } from "./staff-session";
-import { extendTokenOnInput } from "./token-extension";
+import { StoredDrafts } from "./unsent/chat-drafts";
+import { OutboxFiles } from "./unsent/outbox-files";
+import { ReplyOriginals } from "./unsent/reply-originals";
 
 const CONNECTION_WARNING_DELAY_MS = 2_000;
 /** Shorter than the server's `UNDO_TIME`, for which rules on resolve wait. */

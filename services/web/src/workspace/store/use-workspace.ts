@@ -10,8 +10,8 @@ import type { ConversationState, ServerFrame, Team } from "@frontdesk/client/sta
 import { createContext } from "preact";
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useStore } from "../../ui/observable-store";
+import type { StaffChat } from "./chat/staff-chat";
 import { serialTask } from "./serial-task";
-import type { StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
 
 const MAX_TEAM_AGE_MS = 3_000;

@@ -2,7 +2,7 @@
 
 import { type ApiRequest, callApi, HttpError, type MethodName } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
-import { getBaseUrl } from "../../base-url";
+import { getBaseUrl } from "../../navigation/base-url";
 import { isStaleVersion } from "../../problems/problem-cause";
 import { requestErrorText } from "../../problems/request-error-texts";
 import { t } from "./texts";

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { bindText, FormDialog, LoadFailure, Switch } from "../../kit";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import type { ChatDialogProps } from "../../store/chat-props";
 import { useQuery } from "../../store/use-workspace";
 import { useSubmission } from "./account-calls";

@@ -2,7 +2,7 @@
 // the workspace opens only once the person has chosen their own.
 
 import { useState } from "preact/hooks";
-import type { FirstSignIn, StaffSession } from "../../store/staff-session";
+import type { FirstSignIn, StaffSession } from "../../store/session/staff-session";
 import { useSubmission } from "./account-calls";
 import { FormProblem, NewPasswordField } from "./account-fields";
 import { SignInCard } from "./sign-in-card";

@@ -2,7 +2,7 @@
 
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { accountErrorText, callAnonymously, useSubmission } from "./account-calls";
 import { FormProblem } from "./account-fields";
 import { SignInCard } from "./sign-in-card";

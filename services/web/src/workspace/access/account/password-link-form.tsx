@@ -3,7 +3,7 @@
 import type { ReadPasswordLinkResponse } from "@frontdesk/client/api";
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
-import type { StaffSession } from "../../store/staff-session";
+import type { StaffSession } from "../../store/session/staff-session";
 import { accountErrorText, callAnonymously } from "./account-calls";
 import { FormProblem, NameField, NewPasswordField } from "./account-fields";
 import { linkAccountToProvider } from "./provider-sign-in";

@@ -5,9 +5,9 @@
 import { decodeBool, decodeString, decodeToken, messageDecoder } from "@frontdesk/client/decode";
 import { fetchJson, HttpError } from "@frontdesk/client/staff";
 import { readStoredText, writeStoredText } from "../../../ui/browser-storage";
-import { parseWebAddress } from "../../../ui/links";
-import { getBaseUrl } from "../../base-url";
-import type { StaffSession } from "../../store/staff-session";
+import { parseWebAddress } from "../../../ui/text/links";
+import { getBaseUrl } from "../../navigation/base-url";
+import type { StaffSession } from "../../store/session/staff-session";
 import { t } from "./texts";
 
 export interface SignInMethods {

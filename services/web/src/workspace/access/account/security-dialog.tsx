@@ -2,8 +2,8 @@
 
 import type { OpenSignIn, TwoFactor } from "@frontdesk/client/api";
 import { useEffect, useState } from "preact/hooks";
-import { describeTime } from "../../dates";
 import { Button, Dialog, FormDialog } from "../../kit";
+import { describeTime } from "../../language/dates";
 import type { StaffStore } from "../../store/staff-store";
 import { accountErrorText, useSubmission } from "./account-calls";
 import { CurrentPasswordField, FormProblem } from "./account-fields";

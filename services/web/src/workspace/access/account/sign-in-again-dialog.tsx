@@ -5,8 +5,8 @@ import { HttpError, type Token } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button, Dialog, FormDialog } from "../../kit";
 import { signInInWindow } from "../../navigation/sign-in-window";
+import { readTokenClaims } from "../../store/session/token-claims";
 import type { SignInDemand, StaffStore } from "../../store/staff-store";
-import { readTokenClaims } from "../../store/token-claims";
 import { accountErrorText } from "./account-calls";
 import { CurrentPasswordField, FormProblem } from "./account-fields";
 import {

@@ -3,8 +3,8 @@
 import { Form } from "../../kit";
 import "./sign-in.css";
 import type { ComponentChildren } from "preact";
-import { FrontdeskLogo } from "../../frontdesk-logo";
-import { LanguageChooser } from "../../language-chooser";
+import { FrontdeskLogo } from "../../kit/frontdesk-logo";
+import { LanguageChooser } from "../../kit/language-chooser";
 
 interface SignInCardProps {
   purpose: string | undefined;

@@ -2,7 +2,7 @@
 
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { FirstSignIn, StaffSession } from "../../store/staff-session";
+import type { FirstSignIn, StaffSession } from "../../store/session/staff-session";
 import { accountErrorText } from "./account-calls";
 import { FormProblem } from "./account-fields";
 import { FirstPasswordForm } from "./first-password-form";

@@ -3,7 +3,7 @@
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { renderSVG } from "uqr";
-import { saveBlob } from "../../../ui/save-blob";
+import { saveBlob } from "../../../ui/files/save-blob";
 import { Button, bindText } from "../../kit";
 import { useSubmission } from "./account-calls";
 import { FieldWithHelp } from "./account-fields";

@@ -2,7 +2,7 @@
 // of the workspace's own document.
 
 import type { Attachment } from "@frontdesk/client";
-import { MAX_SHOWN_PIXELS, PICTURE_TYPES } from "../../../ui/attachment-view";
+import { MAX_SHOWN_PIXELS, PICTURE_TYPES } from "../../../ui/files/attachment-view";
 import pageStyle from "./frame-content.css?inline";
 
 /** The folded text is found by so many of its first letters. */

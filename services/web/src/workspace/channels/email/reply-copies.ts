@@ -2,7 +2,7 @@
 
 import { findForwardedSender } from "../../conversations/merge-split/forwarded-sender";
 import type { ReadersProps } from "../../customers/addresses/reply-readers";
-import type { StaffChat } from "../../store/staff-chat";
+import type { StaffChat } from "../../store/chat/staff-chat";
 
 export type CopyFacts = ReadersProps & { chat: StaffChat; linkedChats: readonly StaffChat[] };
 

@@ -1,7 +1,7 @@
 // The message that a customer quotes in a messenger, or the product or ad from which they write.
 
 import type { MessageOrigin } from "@frontdesk/client";
-import { linkAddresses } from "../../../ui/linked-text";
+import { linkAddresses } from "../../../ui/text/linked-text";
 import type { ChatProps } from "../../store/chat-props";
 import { t } from "./texts";
 

@@ -2,7 +2,7 @@
 
 import type { ReplyWindow } from "@frontdesk/client/api";
 import { SegmentedMessage } from "sms-segments-calculator";
-import { formatWaitingTime, shortWaitText } from "../../durations";
+import { formatWaitingTime, shortWaitText } from "../../language/durations";
 import { t } from "./texts";
 
 const HOUR_MS = 3_600_000;

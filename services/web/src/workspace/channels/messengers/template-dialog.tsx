@@ -2,8 +2,8 @@
 
 import { useState } from "preact/hooks";
 import { FormDialog, Labeled, LoadFailure, Loading, Notice } from "../../kit";
+import { sendTemplate } from "../../store/actions/drafting";
 import type { ChatProps } from "../../store/chat-props";
-import { sendTemplate } from "../../store/drafting";
 import { useQuery } from "../../store/use-workspace";
 import { t } from "./texts";
 

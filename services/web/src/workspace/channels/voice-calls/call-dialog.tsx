@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { markOwnCall } from "../../../call/own-call";
 import { chooseLanguage } from "../../../widget/widget-texts";
 import { bindText, Dialog, FormDialog, Labeled, Notice } from "../../kit";
-import { TEXTS_LANGUAGE } from "../../page-language";
+import { TEXTS_LANGUAGE } from "../../language/page-language";
 import type { ChatDialogProps, ChatProps } from "../../store/chat-props";
 import { useQuery } from "../../store/use-workspace";
 import messages from "./offer-messages.json";

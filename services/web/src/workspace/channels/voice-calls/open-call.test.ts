@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
+import { applyEvents, createChat } from "../../store/chat/fake-chat";
 import { alex } from "../../store/fake-browser";
-import { applyEvents, createChat } from "../../store/fake-chat";
 import { findOpenCall } from "./open-call";
 
 it("follows the newest call, also if the end of an earlier one comes late", () => {

@@ -12,11 +12,11 @@ import {
   TextQuoteIcon,
 } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { FilePicker } from "../../../ui/file-upload";
+import { FilePicker } from "../../../ui/files/file-upload";
 import { FormDialog, IconButton, Labeled, ProblemText } from "../../kit";
 import { keysLabel, useCommands } from "../../navigation/commands";
 import { lazyComponent } from "../../navigation/lazy";
-import type { StaffChat } from "../../store/staff-chat";
+import type { StaffChat } from "../../store/chat/staff-chat";
 import type { FieldProps, TextFormat } from "./composer-field";
 import { t } from "./texts";
 import "../../../ui/emoji-picker.css";

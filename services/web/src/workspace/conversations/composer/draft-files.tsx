@@ -1,9 +1,9 @@
 // The files that go with a draft, with their progress and their errors.
 
-import { UploadListView, type UploadTexts } from "../../../ui/file-upload";
+import { UploadListView, type UploadTexts } from "../../../ui/files/file-upload";
+import type { UploadList } from "../../../ui/files/uploads";
 import { formatFileSize } from "../../../ui/format";
-import type { UploadList } from "../../../ui/uploads";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { t } from "./texts";
 
 export function DraftFiles(props: { uploads: UploadList; showsPictures?: boolean }) {

@@ -3,11 +3,11 @@
 import type { ApiRequest, Customer } from "@frontdesk/client/api";
 import { createRandomId } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
-import { UploadList } from "../../../ui/uploads";
+import { UploadList } from "../../../ui/files/uploads";
 import { ChannelIcon, channelTitle, siteChannels } from "../../channels/messengers/site-channels";
 import { Button } from "../../kit";
 import { isUsedRequestId } from "../../problems/problem-cause";
-import { getRecordName } from "../../store/customer-name";
+import { getRecordName } from "../../store/chat/customer-name";
 import { isCustomerErased } from "../../store/erased-leftovers";
 import type { StaffStore } from "../../store/staff-store";
 import { useErasures, useWorkspace } from "../../store/use-workspace";

@@ -4,7 +4,7 @@
 import type { CannedReply } from "@frontdesk/client/api";
 import { createRandomId, type Macro } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
-import { MessageText } from "../../../ui/markdown-text";
+import { MessageText } from "../../../ui/text/markdown-text";
 import { Badge, FormDialog } from "../../kit";
 import { usePinyin } from "../../kit/typed-match";
 import type { ChatProps } from "../../store/chat-props";

@@ -1,7 +1,7 @@
 // Finds the canned replies and macros that fit the text after a slash. Pure.
 
 import type { Macro } from "@frontdesk/client/staff";
-import { foldText } from "../../../ui/fold-text";
+import { foldText } from "../../../ui/text/fold-text";
 import { containsTyped, stripEnding } from "../../kit/typed-match";
 
 const MAX_SUGGESTIONS = 50;

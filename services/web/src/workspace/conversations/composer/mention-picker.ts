@@ -2,9 +2,9 @@
 
 import { useEffect } from "preact/hooks";
 import { usePinyin } from "../../kit/typed-match";
+import { type Colleague, findMentionQuery, searchColleagues } from "../../store/chat/mentions";
+import type { StaffChat } from "../../store/chat/staff-chat";
 import { useColleagues } from "../../store/colleagues";
-import { type Colleague, findMentionQuery, searchColleagues } from "../../store/mentions";
-import type { StaffChat } from "../../store/staff-chat";
 import type { StaffStore } from "../../store/staff-store";
 import { useStaffStore } from "../../store/use-workspace";
 import type { CompletedField } from "./composer-field";

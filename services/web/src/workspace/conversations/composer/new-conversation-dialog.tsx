@@ -2,7 +2,7 @@
 
 import { type Customer, HttpError } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
-import { FilePicker } from "../../../ui/file-upload";
+import { FilePicker } from "../../../ui/files/file-upload";
 import { siteChannels } from "../../channels/messengers/site-channels";
 import { Dialog, FormDialog, Labeled, LoadFailure, Notice, OptionList } from "../../kit";
 import { lazyComponent } from "../../navigation/lazy";

@@ -16,8 +16,8 @@ import {
   useSeenVersion,
 } from "../../kit";
 import { describeFailure } from "../../problems/problem-texts";
-import { changeDraft } from "../../store/drafting";
-import type { StaffChat } from "../../store/staff-chat";
+import { changeDraft } from "../../store/actions/drafting";
+import type { StaffChat } from "../../store/chat/staff-chat";
 import { useQuery, useStaffStore } from "../../store/use-workspace";
 import { DialogEditor } from "./dialog-editor";
 import { t } from "./texts";

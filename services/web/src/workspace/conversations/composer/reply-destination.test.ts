@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
+import { applyChange, applyEvents, createChat } from "../../store/chat/fake-chat";
 import { ada, alex } from "../../store/fake-browser";
-import { applyChange, applyEvents, createChat } from "../../store/fake-chat";
 import { findDestination } from "./reply-destination";
 
 it("says where a reply goes, on a site with email and on one without", () => {

@@ -5,8 +5,8 @@ import { useCurrentTime } from "../../../ui/observable-store";
 import { findCopies } from "../../channels/email/reply-copies";
 import type { ReadersProps } from "../../customers/addresses/reply-readers";
 import { lazyComponent } from "../../navigation/lazy";
+import type { StaffChat } from "../../store/chat/staff-chat";
 import type { ChatProps } from "../../store/chat-props";
-import type { StaffChat } from "../../store/staff-chat";
 import { listAnswerEmails } from "../tickets/email-status";
 import { t } from "./texts";
 

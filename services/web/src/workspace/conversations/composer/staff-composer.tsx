@@ -10,11 +10,11 @@ import { Button } from "../../kit";
 import { useCopilot } from "../../knowledge/copilot/use-copilot";
 import { keysLabel, useCommands } from "../../navigation/commands";
 import { lazyComponent } from "../../navigation/lazy";
+import { mustGoOnline } from "../../store/actions/conversation-updates";
+import { changeDraft, chooseMode, sendDraft } from "../../store/actions/drafting";
+import type { SendOptions } from "../../store/actions/scheduled-replies";
+import type { ComposerMode, StaffChat } from "../../store/chat/staff-chat";
 import type { ChatProps } from "../../store/chat-props";
-import { mustGoOnline } from "../../store/conversation-updates";
-import { changeDraft, chooseMode, sendDraft } from "../../store/drafting";
-import type { SendOptions } from "../../store/scheduled-replies";
-import type { ComposerMode, StaffChat } from "../../store/staff-chat";
 import { AgentAvatar } from "../../team/agents/agent-avatar";
 import {
   type CompletedField,

@@ -4,9 +4,9 @@ import type { ApiRequest } from "@frontdesk/client/api";
 import type { ConversationState } from "@frontdesk/client/staff";
 import { Rejected } from "@frontdesk/client/staff";
 import { requestErrorText } from "../../problems/request-error-texts";
+import { offerUndo } from "../../store/actions/undo";
 import { findColleague } from "../../store/colleagues";
 import type { StaffStore } from "../../store/staff-store";
-import { offerUndo } from "../../store/undo";
 import { t } from "./texts";
 import type { ConversationList } from "./use-conversation-list";
 

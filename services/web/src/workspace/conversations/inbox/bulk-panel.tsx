@@ -16,7 +16,7 @@ import {
 import { useState } from "preact/hooks";
 import { Avatar, Button, Keys, PickerDialog } from "../../kit";
 import { keysLabel, runCommand, useCommands } from "../../navigation/commands";
-import { getCustomerName } from "../../store/customer-name";
+import { getCustomerName } from "../../store/chat/customer-name";
 import { useKnownTags } from "../../store/known-tags";
 import { useStaffStore } from "../../store/use-workspace";
 import { useAssigneeOptions } from "../thread/actions/assignee-options";

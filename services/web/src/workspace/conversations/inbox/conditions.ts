@@ -3,9 +3,9 @@
 import type { Company } from "@frontdesk/client/api";
 import type { AgentState, ConversationState } from "@frontdesk/client/staff";
 import { channelTitle, listChannelNames } from "../../channels/messengers/site-channels";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE } from "../../language/page-language";
+import { customerCache } from "../../store/chat/customer-name";
 import { findColleague } from "../../store/colleagues";
-import { customerCache } from "../../store/customer-name";
 import type { StaffStore } from "../../store/staff-store";
 import { agentName } from "../../team/agents/agent-name";
 import { OUTCOMES, outcomeName } from "../tickets/outcomes";

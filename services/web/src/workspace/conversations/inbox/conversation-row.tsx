@@ -9,7 +9,7 @@ import { useMemo } from "preact/hooks";
 import { ChannelIcon, channelTitle, findChannel } from "../../channels/messengers/site-channels";
 import { useRenameCheck } from "../../customers/records/use-customer";
 import { Avatar, Badge, RatingBadge } from "../../kit";
-import { useCustomerName } from "../../store/customer-name";
+import { useCustomerName } from "../../store/chat/customer-name";
 import { ALERT_TITLES } from "../../store/incoming/alert-list";
 import { useStaffStore } from "../../store/use-workspace";
 import { AgentAvatar } from "../../team/agents/agent-avatar";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
+import { applyChange, createChat } from "../../store/chat/fake-chat";
 import { alex } from "../../store/fake-browser";
-import { applyChange, createChat } from "../../store/fake-chat";
 import { applyFollowedChat } from "./current-rows";
 
 it("shows a row as unread until the reader has read the event that the server names", () => {

@@ -4,7 +4,7 @@
 import type { ConversationState } from "@frontdesk/client/staff";
 import { firstLineText } from "../../../widget/visitor-notices";
 import { findTranscription } from "../../knowledge/copilot/chat-facts";
-import { isVisitorMessage, type StaffChat } from "../../store/staff-chat";
+import { isVisitorMessage, type StaffChat } from "../../store/chat/staff-chat";
 import type { ListQuery } from "./list-query";
 
 /** As long as the server's preview. */

@@ -1,5 +1,7 @@
 // The inbox at `#/inbox/VIEW/CONVERSATION?FILTERS`: the views, one list, and the open conversation.
 
+// First, because the styles of email cards override these.
+import "../../../ui/thread/messages.css";
 import "./inbox.css";
 import { BookmarkXIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";

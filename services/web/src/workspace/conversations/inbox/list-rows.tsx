@@ -5,7 +5,7 @@ import { useLayoutEffect } from "preact/hooks";
 import { useCurrentTime } from "../../../ui/observable-store";
 import { EmptyState, LoadFailure, Loading } from "../../kit";
 import { conversationHref } from "../../navigation/router";
-import { getCustomerName } from "../../store/customer-name";
+import { getCustomerName } from "../../store/chat/customer-name";
 import { ConversationRow } from "./conversation-row";
 import type { ListQuery } from "./list-query";
 import { t } from "./texts";

@@ -2,7 +2,7 @@
 
 import { type ConversationState, parseTimestampMs } from "@frontdesk/client/staff";
 import { AlarmClockIcon, HourglassIcon, LockIcon, TimerIcon } from "lucide-preact";
-import { formatElapsedTime, shortWaitText } from "../../durations";
+import { formatElapsedTime, shortWaitText } from "../../language/durations";
 import {
   formatMoment,
   getDueTone,

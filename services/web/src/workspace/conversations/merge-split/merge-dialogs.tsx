@@ -2,9 +2,9 @@
 
 import { useState } from "preact/hooks";
 import { PickerDialog } from "../../kit";
+import { offerUndo } from "../../store/actions/undo";
 import type { ChatDialogProps, ChatProps } from "../../store/chat-props";
 import { usePagedAnswer } from "../../store/paged-answer";
-import { offerUndo } from "../../store/undo";
 import { hitTitle } from "../tickets/ticket-texts";
 import { t } from "./texts";
 

@@ -2,8 +2,8 @@
 
 import { MessageCircleOffIcon } from "lucide-preact";
 import { Menu } from "../../kit";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { conversationHref } from "../../navigation/router";
-import { PAGE_LANGUAGE } from "../../page-language";
 import { useWorkspace } from "../../store/use-workspace";
 import { t } from "../../texts";
 

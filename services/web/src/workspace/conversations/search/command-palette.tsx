@@ -8,7 +8,7 @@ import { Avatar, PickerDialog, type PickerOption } from "../../kit";
 import { type Command, keysLabel, listCommands } from "../../navigation/commands";
 import { conversationHref, navigate, routeHref } from "../../navigation/router";
 import { useSettingsCommands } from "../../settings/settings-commands";
-import { getCustomerName, getRecordName } from "../../store/customer-name";
+import { getCustomerName, getRecordName } from "../../store/chat/customer-name";
 import { usePagedAnswer } from "../../store/paged-answer";
 import { useQuery } from "../../store/use-workspace";
 import { findCommands, groupCommands } from "./find-commands";

@@ -1,6 +1,6 @@
 // Finds commands by the words that somebody has typed.
 
-import { foldText } from "../../../ui/fold-text";
+import { foldText } from "../../../ui/text/fold-text";
 import { containsTyped } from "../../kit/typed-match";
 import type { Command } from "../../navigation/commands";
 

@@ -5,13 +5,13 @@ import { useState } from "preact/hooks";
 import { Button, bindText, FormDialog, Labeled, Menu } from "../../kit";
 import { translatedLanguage } from "../../knowledge/copilot/chat-facts";
 import { keysLabel, useCommands } from "../../navigation/commands";
-import type { ChatProps } from "../../store/chat-props";
 import {
   getUndoSeconds,
   type SendOptions,
   setUndoSeconds,
   UNDO_SECONDS,
-} from "../../store/scheduled-replies";
+} from "../../store/actions/scheduled-replies";
+import type { ChatProps } from "../../store/chat-props";
 import { listSnoozeTimes, MAX_SNOOZE_MS, toLocalDateTime } from "../tickets/snooze-times";
 import { t } from "./texts";
 

@@ -1,13 +1,17 @@
 // Shows the replies that have not left yet, at the end of the thread.
 
 import { ClockIcon, PauseIcon, SendIcon, Trash2Icon, Undo2Icon } from "lucide-preact";
-import { MessageText } from "../../../ui/markdown-text";
 import { useCurrentTime } from "../../../ui/observable-store";
+import { MessageText } from "../../../ui/text/markdown-text";
 import { Button } from "../../kit";
 import { runCommand, useCommands } from "../../navigation/commands";
+import { prepareReply } from "../../store/actions/drafting";
+import {
+  listUnsentReplies,
+  takeReplyBack,
+  type UnsentReply,
+} from "../../store/actions/scheduled-replies";
 import type { ChatProps } from "../../store/chat-props";
-import { prepareReply } from "../../store/drafting";
-import { listUnsentReplies, takeReplyBack, type UnsentReply } from "../../store/scheduled-replies";
 import { formatMoment } from "../tickets/ticket-texts";
 import { t } from "./texts";
 import "./sending.css";

@@ -2,8 +2,8 @@
 // customer of the shown one.
 
 import { useEffect } from "preact/hooks";
+import { isVisitorMessage, type StaffChat } from "../../store/chat/staff-chat";
 import type { ChatProps } from "../../store/chat-props";
-import { isVisitorMessage, type StaffChat } from "../../store/staff-chat";
 import type { StaffStore } from "../../store/staff-store";
 
 const MAX_LINKED_CHATS = 20;

@@ -1,6 +1,6 @@
 import type { ConversationEvent, DueTime } from "@frontdesk/client/staff";
 import { describe, expect, it } from "vitest";
-import { isShownAsNotice, staffNoticeText } from "../thread/staff-notices";
+import { isShownAsNotice, staffNoticeText } from "../thread/messages/staff-notices";
 import {
   formatMoment,
   getDueTone,

@@ -10,8 +10,8 @@ import {
   type Welcome,
 } from "@frontdesk/client/staff";
 import { formatTimeOfDay } from "../../../ui/format";
-import { roundToShownUnit, shortWaitText } from "../../durations";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { roundToShownUnit, shortWaitText } from "../../language/durations";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { t } from "./texts";
 
 /** The site's priorities and fields. */

@@ -2,7 +2,7 @@
 
 import type { ReplyReaders } from "@frontdesk/client/api";
 import type { ConversationEvent } from "@frontdesk/client/staff";
-import type { StaffChat } from "../../store/staff-chat";
+import type { StaffChat } from "../../store/chat/staff-chat";
 import { type QueryState, useQuery } from "../../store/use-workspace";
 
 export interface ReadersProps {

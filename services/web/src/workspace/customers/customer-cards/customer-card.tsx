@@ -4,13 +4,13 @@ import "./cards.css";
 import type { Customer } from "@frontdesk/client/api";
 import { RefreshCwIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { parseWebAddress } from "../../../ui/links";
+import { parseWebAddress } from "../../../ui/text/links";
 import { Button, Loading, ProblemText } from "../../kit";
 import { Property } from "../../kit/property";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { hasCode } from "../../problems/problem-cause";
 import { requestErrorText } from "../../problems/request-error-texts";
-import { listFinishedWrites } from "../../store/shop-actions";
+import { listFinishedWrites } from "../../store/chat/shop-actions";
 import { useQuery, useWorkspace } from "../../store/use-workspace";
 import { t } from "./texts";
 

@@ -7,7 +7,7 @@ import { priorityText, titleOf } from "../../conversations/tickets/ticket-texts"
 import { Avatar, Button, Card, FormDialog, LoadFailure, Loading, Menu, Page } from "../../kit";
 import { navigate, routeHref, usePageTitle } from "../../navigation/router";
 import { describeFailure } from "../../problems/problem-texts";
-import { getRecordName } from "../../store/customer-name";
+import { getRecordName } from "../../store/chat/customer-name";
 import { type PagedAnswer, usePagedAnswer } from "../../store/paged-answer";
 import { useQuery, useStaffStore } from "../../store/use-workspace";
 import { splitDomains } from "./company-dialogs";

@@ -17,8 +17,8 @@ import {
 import { Badge, Button, Picker, RatingBadge } from "../../kit";
 import { Property } from "../../kit/property";
 import { useCommands } from "../../navigation/commands";
+import type { StaffChat } from "../../store/chat/staff-chat";
 import { useKnownTags } from "../../store/known-tags";
-import type { StaffChat } from "../../store/staff-chat";
 import { useStaffStore, useWorkspace } from "../../store/use-workspace";
 import { EditableProperty } from "./property-rows";
 import { t } from "./texts";

@@ -1,10 +1,10 @@
 // Changes and exports a customer's record.
 
 import { type ApiRequest, type ExportCustomerPage, HttpError } from "@frontdesk/client/api";
-import { saveBlob } from "../../../ui/save-blob";
+import { saveBlob } from "../../../ui/files/save-blob";
 import { requestErrorText } from "../../problems/request-error-texts";
+import { customerCache } from "../../store/chat/customer-name";
 import type { ChatProps } from "../../store/chat-props";
-import { customerCache } from "../../store/customer-name";
 import type { StaffStore } from "../../store/staff-store";
 import { updateRecord } from "./record-update";
 import { t } from "./texts";

@@ -5,15 +5,15 @@ import { type Consent, parseTimestampMs, type SignedCustomer } from "@frontdesk/
 import { ArrowUpRightIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { parseWebAddress } from "../../../ui/links";
 import { useCurrentTime } from "../../../ui/observable-store";
+import { parseWebAddress } from "../../../ui/text/links";
 import { formatMoment } from "../../conversations/tickets/ticket-texts";
 import { Avatar, FoldingSection, LoadFailure, Loading } from "../../kit";
 import { Property } from "../../kit/property";
 import { readBrowserLanguage } from "../../knowledge/copilot/chat-facts";
+import { languageName, PAGE_LANGUAGE } from "../../language/page-language";
 import { routeHref } from "../../navigation/router";
-import { languageName, PAGE_LANGUAGE } from "../../page-language";
-import type { StaffChat } from "../../store/staff-chat";
+import type { StaffChat } from "../../store/chat/staff-chat";
 import { useWorkspace } from "../../store/use-workspace";
 import { MarkedAddress } from "../addresses/verification-mark";
 import { CustomerCard } from "../customer-cards";

@@ -13,7 +13,7 @@ import {
   Switch,
 } from "../../kit";
 import { navigate, routeHref } from "../../navigation/router";
-import { customerCache, getRecordName } from "../../store/customer-name";
+import { customerCache, getRecordName } from "../../store/chat/customer-name";
 import { usePagedAnswer } from "../../store/paged-answer";
 import { useCreation } from "../../store/use-creation";
 import { useStaffStore } from "../../store/use-workspace";

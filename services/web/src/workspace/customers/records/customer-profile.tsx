@@ -7,7 +7,7 @@ import { Avatar, Button, Card, EmptyState, LoadFailure, Loading, Menu, Page } fr
 import { useCommands } from "../../navigation/commands";
 import { lazyComponent } from "../../navigation/lazy";
 import { routeHref, usePageTitle } from "../../navigation/router";
-import { getRecordName } from "../../store/customer-name";
+import { getRecordName } from "../../store/chat/customer-name";
 import { useStaffStore, useWorkspace } from "../../store/use-workspace";
 import { CustomerCard } from "../customer-cards";
 import { CustomerDetails } from "./customer-details";

@@ -18,7 +18,7 @@ import {
 } from "../../kit";
 import { useCommands } from "../../navigation/commands";
 import { navigate, routeHref, usePageTitle, useRoute } from "../../navigation/router";
-import { getRecordName } from "../../store/customer-name";
+import { getRecordName } from "../../store/chat/customer-name";
 import { usePagedAnswer } from "../../store/paged-answer";
 import { useStaffStore } from "../../store/use-workspace";
 import { VerificationMark } from "../addresses/verification-mark";

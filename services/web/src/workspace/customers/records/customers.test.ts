@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { customerCache, getCustomerName } from "../../store/customer-name";
+import { customerCache, getCustomerName } from "../../store/chat/customer-name";
 import { joinExportPages } from "./customer-actions";
 import { formatAttribute, getAttributeKind, parseAttribute } from "./customer-attributes";
 

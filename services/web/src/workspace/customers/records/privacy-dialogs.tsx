@@ -4,7 +4,7 @@ import type { Customer, Leftover } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { FormDialog, LoadFailure, Loading, Switch } from "../../kit";
 import { navigate, routeHref } from "../../navigation/router";
-import { customerCache, getRecordName } from "../../store/customer-name";
+import { customerCache, getRecordName } from "../../store/chat/customer-name";
 import { useQuery, useStaffStore } from "../../store/use-workspace";
 import { MarkedAddress } from "../addresses/verification-mark";
 import { customerErrorText, exportCustomer } from "./customer-actions";

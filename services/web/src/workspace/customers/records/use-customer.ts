@@ -4,8 +4,8 @@ import { type Customer, HttpError } from "@frontdesk/client/api";
 import type { OfferPush, Welcome } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import { useStore } from "../../../ui/observable-store";
-import { customerCache } from "../../store/customer-name";
-import type { StaffChat } from "../../store/staff-chat";
+import { customerCache } from "../../store/chat/customer-name";
+import type { StaffChat } from "../../store/chat/staff-chat";
 import type { StaffStore } from "../../store/staff-store";
 import { useErasures, useStaffStore, useWorkspace } from "../../store/use-workspace";
 

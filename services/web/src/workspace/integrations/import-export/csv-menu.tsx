@@ -4,11 +4,11 @@
 import type { ImportRecord } from "@frontdesk/client/api";
 import { DownloadIcon, UploadIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { saveBlob } from "../../../ui/save-blob";
-import { formatCsv } from "../../../ui/spreadsheet-csv";
+import { saveBlob } from "../../../ui/files/save-blob";
+import { formatCsv } from "../../../ui/files/spreadsheet-csv";
 import { Button, Menu } from "../../kit";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { lazyComponent } from "../../navigation/lazy";
-import { PAGE_LANGUAGE } from "../../page-language";
 import type { StaffStore } from "../../store/staff-store";
 import { useStaffStore } from "../../store/use-workspace";
 import { type CsvKind, recordsToLines } from "./csv-records";

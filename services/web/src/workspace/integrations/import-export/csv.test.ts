@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatCsv } from "../../../ui/spreadsheet-csv";
+import { formatCsv } from "../../../ui/files/spreadsheet-csv";
 import { recordsToLines } from "./csv-records";
 
 test("an export has the form that the server's reader expects", () => {

@@ -3,7 +3,7 @@
 import { downloadZip } from "client-zip";
 import { DownloadIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { saveBlob } from "../../../ui/save-blob";
+import { saveBlob } from "../../../ui/files/save-blob";
 import { Button, Card, Notice } from "../../kit";
 import type { StaffStore } from "../../store/staff-store";
 import { useStaffStore } from "../../store/use-workspace";

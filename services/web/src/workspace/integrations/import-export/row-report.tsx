@@ -1,10 +1,10 @@
 // Shows what an import will do or has done with the rows of a table.
 
 import type { TableProblem } from "@frontdesk/client/api";
-import { saveBlob } from "../../../ui/save-blob";
-import { formatCsv } from "../../../ui/spreadsheet-csv";
+import { saveBlob } from "../../../ui/files/save-blob";
+import { formatCsv } from "../../../ui/files/spreadsheet-csv";
 import { Button, Notice, Table } from "../../kit";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { countOutcomes, type ReadTable, type RowResult } from "./table-import";
 import { t } from "./texts";
 

@@ -2,8 +2,8 @@
 
 import type { Article } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
-import { describeTime } from "../../dates";
 import { Button, Dialog, FormDialog, LoadFailure, Menu, OptionList } from "../../kit";
+import { describeTime } from "../../language/dates";
 import { useCommands } from "../../navigation/commands";
 import { navigate, routeHref } from "../../navigation/router";
 import { useQuery, useStaffStore } from "../../store/use-workspace";

@@ -17,10 +17,10 @@ import {
   Switch,
   Tabs,
 } from "../../kit";
+import { languageName, TEXTS_LANGUAGE } from "../../language/page-language";
+import { listOtherLanguages, VISITOR_LANGUAGES } from "../../language/visitor-languages";
 import { navigate, routeHref, usePageTitle, useRoute } from "../../navigation/router";
-import { languageName, TEXTS_LANGUAGE } from "../../page-language";
 import { useQuery, useStaffStore } from "../../store/use-workspace";
-import { listOtherLanguages, VISITOR_LANGUAGES } from "../../visitor-languages";
 import { ArticleActions } from "./article-actions";
 import { ArticleFields } from "./article-fields";
 import { describeText } from "./article-list";

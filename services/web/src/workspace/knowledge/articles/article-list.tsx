@@ -14,8 +14,8 @@ import {
   Switch,
   Table,
 } from "../../kit";
+import { languageName, PAGE_LANGUAGE } from "../../language/page-language";
 import { navigate, routeHref, useRoute } from "../../navigation/router";
-import { languageName, PAGE_LANGUAGE } from "../../page-language";
 import { usePagedAnswer } from "../../store/paged-answer";
 import { useStaffStore } from "../../store/use-workspace";
 import { groupInOrder, readableText } from "./article-order";

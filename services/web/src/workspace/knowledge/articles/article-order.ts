@@ -1,7 +1,7 @@
 // Puts articles in the order of the help centre. Pure.
 
 import type { Article, ArticleText } from "@frontdesk/client/api";
-import { PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../../language/page-language";
 
 export interface ArticleCategory {
   name: string;

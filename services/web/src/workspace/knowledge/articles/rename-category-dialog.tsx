@@ -3,7 +3,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { bindText, FormDialog, Labeled, LoadFailure, renderOptions } from "../../kit";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { describeFailure } from "../../problems/problem-texts";
 import { usePagedAnswer } from "../../store/paged-answer";
 import { useStaffStore } from "../../store/use-workspace";

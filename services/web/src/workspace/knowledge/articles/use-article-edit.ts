@@ -9,7 +9,7 @@ import { useUnloadWarning } from "../../kit";
 import { currentRoute, navigate, routeHref, useRoute } from "../../navigation/router";
 import { causeOfError, hasCode } from "../../problems/problem-cause";
 import { requestErrorText } from "../../problems/request-error-texts";
-import { joinTexts } from "../../store/chat-drafts";
+import { joinTexts } from "../../store/unsent/chat-drafts";
 import { useCreation } from "../../store/use-creation";
 import { useStaffStore } from "../../store/use-workspace";
 import { rebaseEdits } from "./article-rebase";

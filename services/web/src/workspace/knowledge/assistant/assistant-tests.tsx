@@ -3,8 +3,8 @@
 import type { AssistantTest, TriedReply } from "@frontdesk/client/api";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { LoadFailure, Notice } from "../../kit";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { useRoute } from "../../navigation/router";
-import { PAGE_LANGUAGE } from "../../page-language";
 import { useQuery, useStaffStore } from "../../store/use-workspace";
 import { TestEditor } from "./test-editor";
 import { TestList } from "./test-list";

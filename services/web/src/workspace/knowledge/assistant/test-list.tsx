@@ -3,7 +3,7 @@
 import type { AssistantTest, TriedReply, TryAssistantResponse } from "@frontdesk/client/api";
 import { DownloadIcon, PlayIcon, Trash2Icon } from "lucide-preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { saveBlob } from "../../../ui/save-blob";
+import { saveBlob } from "../../../ui/files/save-blob";
 import { Badge, Button, Card, ConfirmButton, IconButton, LoadFailure, Notice } from "../../kit";
 import { describeFailure } from "../../problems/problem-texts";
 import { type QueryState, useStaffStore } from "../../store/use-workspace";

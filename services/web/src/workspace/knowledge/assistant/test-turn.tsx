@@ -2,7 +2,7 @@
 
 import type { AssistantTestTurn, ExpectedReply, TriedReply } from "@frontdesk/client/api";
 import { Trash2Icon } from "lucide-preact";
-import { MessageText } from "../../../ui/markdown-text";
+import { MessageText } from "../../../ui/text/markdown-text";
 import {
   Badge,
   Button,

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { applyChange, applyEvents, createChat } from "../../store/fake-chat";
+import { applyChange, applyEvents, createChat } from "../../store/chat/fake-chat";
 import {
   findHandOver,
   listDraftedArticles,

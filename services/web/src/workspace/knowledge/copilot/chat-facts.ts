@@ -1,8 +1,8 @@
 // Reads from a conversation what the help for agents needs. Pure.
 
 import type { ConversationEvent } from "@frontdesk/client/staff";
-import { TEXTS_LANGUAGE } from "../../page-language";
-import { isVisitorMessage, type StaffChat } from "../../store/staff-chat";
+import { TEXTS_LANGUAGE } from "../../language/page-language";
+import { isVisitorMessage, type StaffChat } from "../../store/chat/staff-chat";
 
 /** Fewer messages are read faster than their summary. */
 const MIN_SUMMARIZED_MESSAGES = 8;

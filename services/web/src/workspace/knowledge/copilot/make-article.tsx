@@ -1,9 +1,9 @@
 // Opens the editor of articles with a reply and the question before it.
 
 import { BookPlusIcon } from "lucide-preact";
-import type { MessageLine } from "../../../ui/thread-lines";
+import type { MessageLine } from "../../../ui/thread/thread-lines";
 import { routeHref } from "../../navigation/router";
-import { isStaffMember, type StaffChat } from "../../store/staff-chat";
+import { isStaffMember, type StaffChat } from "../../store/chat/staff-chat";
 import { cutText, isQuestion } from "./chat-facts";
 import { t } from "./texts";
 

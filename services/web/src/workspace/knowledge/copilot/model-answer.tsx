@@ -6,8 +6,8 @@ import { useEffect, useState } from "preact/hooks";
 import { Button, ProblemText } from "../../kit";
 import { causeOfError, hasCode } from "../../problems/problem-cause";
 import { requestErrorText } from "../../problems/request-error-texts";
+import type { StaffChat } from "../../store/chat/staff-chat";
 import type { ChatProps } from "../../store/chat-props";
-import type { StaffChat } from "../../store/staff-chat";
 import { t } from "./texts";
 
 type ModelText = ApiResponse<"TranslateText">;

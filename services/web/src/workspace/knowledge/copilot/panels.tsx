@@ -4,12 +4,12 @@ import type { ConversationEvent } from "@frontdesk/client/staff";
 import { SparklesIcon, XIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { MessageText } from "../../../ui/markdown-text";
+import { MessageText } from "../../../ui/text/markdown-text";
 import { Button, IconButton, LoadFailure, Loading } from "../../kit";
-import { TEXTS_LANGUAGE } from "../../page-language";
+import { TEXTS_LANGUAGE } from "../../language/page-language";
+import { listFinishedWrites } from "../../store/chat/shop-actions";
+import { isVisitorMessage } from "../../store/chat/staff-chat";
 import type { ChatProps } from "../../store/chat-props";
-import { listFinishedWrites } from "../../store/shop-actions";
-import { isVisitorMessage } from "../../store/staff-chat";
 import { useQuery } from "../../store/use-workspace";
 import {
   addSpokenWords,

@@ -3,14 +3,14 @@
 import { LanguagesIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { MessageText } from "../../../ui/markdown-text";
-import type { MessageLine } from "../../../ui/thread-lines";
+import { MessageText } from "../../../ui/text/markdown-text";
+import type { MessageLine } from "../../../ui/thread/thread-lines";
 import { Button, bindText, Dialog, Labeled, Loading, PickerDialog } from "../../kit";
+import { languageName, TEXTS_LANGUAGE } from "../../language/page-language";
+import { listOtherLanguages, VISITOR_LANGUAGES } from "../../language/visitor-languages";
 import { routeHref } from "../../navigation/router";
-import { languageName, TEXTS_LANGUAGE } from "../../page-language";
+import { sendDraft } from "../../store/actions/drafting";
 import type { ChatProps } from "../../store/chat-props";
-import { sendDraft } from "../../store/drafting";
-import { listOtherLanguages, VISITOR_LANGUAGES } from "../../visitor-languages";
 import {
   foreignLanguage,
   isQuestion,

@@ -2,8 +2,8 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { Loading } from "../../kit";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { useRoute } from "../../navigation/router";
-import { PAGE_LANGUAGE } from "../../page-language";
 import { useStaffStore } from "../../store/use-workspace";
 import { FrequentView, WriteNextView } from "./frequent-views";
 import { SortView } from "./sort-view";

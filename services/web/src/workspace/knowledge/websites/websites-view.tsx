@@ -2,7 +2,6 @@
 
 import type { CrawlWebsiteRequest, Website } from "@frontdesk/client/api";
 import { useEffect, useState } from "preact/hooks";
-import { describeTime } from "../../dates";
 import {
   Button,
   bindText,
@@ -15,6 +14,7 @@ import {
   ProblemText,
   useUnloadWarning,
 } from "../../kit";
+import { describeTime } from "../../language/dates";
 import { routeHref } from "../../navigation/router";
 import { describeFailure } from "../../problems/problem-texts";
 import { useQuery, useStaffStore } from "../../store/use-workspace";

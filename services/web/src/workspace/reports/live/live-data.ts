@@ -6,8 +6,8 @@ import {
   type BoardQueue,
   parseTimestampMs,
 } from "@frontdesk/client/staff";
-import { formatWaitingTime } from "../../durations";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { formatWaitingTime } from "../../language/durations";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 
 const STATUS_ORDER = ["AWAY", "BUSY", "ONLINE"].map((status) => `AGENT_STATUS_${status}`);
 const COUNT_FORMAT = new Intl.NumberFormat(PAGE_LANGUAGE);

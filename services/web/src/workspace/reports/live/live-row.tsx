@@ -10,13 +10,13 @@ import {
   remainingTimeText,
   targetName,
 } from "../../conversations/tickets/ticket-texts";
-import { formatWaitingTime } from "../../durations";
 import { Avatar, Badge, OptionList, Popover } from "../../kit";
+import { formatWaitingTime } from "../../language/durations";
+import { languageName } from "../../language/page-language";
 import { conversationHref } from "../../navigation/router";
-import { languageName } from "../../page-language";
 import { requestErrorText } from "../../problems/request-error-texts";
+import { getCustomerName } from "../../store/chat/customer-name";
 import { useColleagues } from "../../store/colleagues";
-import { getCustomerName } from "../../store/customer-name";
 import { useStaffStore, useTeam } from "../../store/use-workspace";
 import { AgentAvatar } from "../../team/agents/agent-avatar";
 import { agentStatusName } from "../../team/agents/agent-status";

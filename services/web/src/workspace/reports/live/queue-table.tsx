@@ -2,7 +2,7 @@
 
 import type { BoardQueue } from "@frontdesk/client/staff";
 import { Badge, Button, Card, Table } from "../../kit";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { useStaffStore } from "../../store/use-workspace";
 import { agentStatusName } from "../../team/agents/agent-status";
 import { changeQuery } from "../statistics/report-address";

@@ -1,8 +1,8 @@
 // The agents with their status and their load. A click lists only one agent's conversations.
 
 import { type BoardPush, parseTimestampMs } from "@frontdesk/client/staff";
-import { shortWaitText } from "../../durations";
 import { Badge, Button, Card } from "../../kit";
+import { shortWaitText } from "../../language/durations";
 import { useStaffStore } from "../../store/use-workspace";
 import { AgentAvatar } from "../../team/agents/agent-avatar";
 import { agentStatusName } from "../../team/agents/agent-status";

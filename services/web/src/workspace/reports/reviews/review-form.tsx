@@ -3,7 +3,7 @@
 import type { ListReviewsResponse } from "@frontdesk/client/api";
 import { Button, Card, Labeled, Segments, useSeenVersion } from "../../kit";
 import { navigate, routeHref, useRoute } from "../../navigation/router";
-import type { StaffChat } from "../../store/staff-chat";
+import type { StaffChat } from "../../store/chat/staff-chat";
 import { useStaffStore } from "../../store/use-workspace";
 import { QuerySelect } from "../statistics/query-fields";
 import { t } from "./texts";

@@ -3,16 +3,16 @@
 import type { Review } from "@frontdesk/client/api";
 import { useEffect } from "preact/hooks";
 import { formatDay } from "../../../ui/format";
-import type { MessageLine } from "../../../ui/thread-lines";
-import { MessageLog } from "../../conversations/thread/message-log";
-import { MessageFooter } from "../../conversations/thread/thread-message";
+import type { MessageLine } from "../../../ui/thread/thread-lines";
+import { MessageLog } from "../../conversations/thread/messages/message-log";
+import { MessageFooter } from "../../conversations/thread/messages/thread-message";
 import { Card, EmptyState, LoadFailure, Loading, Page } from "../../kit";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { useChat, useQuery, useStaffStore } from "../../store/use-workspace";
 import { CommentField, ReviewForm, useReviewDraft } from "./review-form";
 import { t } from "./texts";
-import "../../../ui/messages.css";
-import "../../conversations/thread/messages.css";
+import "../../../ui/thread/messages.css";
+import "../../conversations/thread/messages/messages.css";
 import "./reviews.css";
 
 export function describeReview({ agent, reviewer, savedAt = "", score = 0 }: Review): string {

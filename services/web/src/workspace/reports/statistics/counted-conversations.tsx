@@ -15,9 +15,9 @@ import {
   RatingBadge,
   Segments,
 } from "../../kit";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { conversationHref, currentRoute, routeHref } from "../../navigation/router";
-import { PAGE_LANGUAGE } from "../../page-language";
-import { getCustomerName } from "../../store/customer-name";
+import { getCustomerName } from "../../store/chat/customer-name";
 import { useStaffStore } from "../../store/use-workspace";
 import { changeQuery, type ReportScope, readChoice, reportHref } from "./report-address";
 import {

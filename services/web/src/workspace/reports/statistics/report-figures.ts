@@ -1,7 +1,7 @@
 // The figures of a report: where each is in a row of statistics, and how it is written.
 
 import type { StatisticsRow } from "@frontdesk/client/api";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { t } from "./texts";
 
 export type FigureUnit = "count" | "seconds" | "rating" | "nps" | "share" | "score";

@@ -2,7 +2,7 @@
 
 import type { GetStatisticsResponse, StatisticsRow } from "@frontdesk/client/api";
 import { channelTitle } from "../../channels/messengers/site-channels";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import type { StaffStore } from "../../store/staff-store";
 import { listDays, type ReportPeriod } from "./report-period";
 import { t } from "./texts";

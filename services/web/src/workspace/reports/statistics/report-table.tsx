@@ -3,10 +3,10 @@
 import type { StatisticsRow } from "@frontdesk/client/api";
 import { DownloadIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { saveBlob } from "../../../ui/save-blob";
-import { formatCsv } from "../../../ui/spreadsheet-csv";
+import { saveBlob } from "../../../ui/files/save-blob";
+import { formatCsv } from "../../../ui/files/spreadsheet-csv";
 import { Button, Card, LoadFailure, Loading, Segments, Table } from "../../kit";
-import { PAGE_LANGUAGE } from "../../page-language";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { useStaffStore } from "../../store/use-workspace";
 import {
   changeQuery,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { formatCsv } from "../../../ui/spreadsheet-csv";
+import { formatCsv } from "../../../ui/files/spreadsheet-csv";
 import { parseScope } from "./report-address";
 import { describeChange, FIGURES, formatFigure } from "./report-figures";
 import { comparedRange, listDays, periodOfPreset, startOfDay } from "./report-period";

@@ -1,7 +1,7 @@
 // Names places and values of the document in plain words.
 
-import { describeDuration, parseDuration } from "../../document-durations";
-import { languageName, PAGE_LANGUAGE } from "../../page-language";
+import { describeDuration, parseDuration } from "../../language/document-durations";
+import { languageName, PAGE_LANGUAGE } from "../../language/page-language";
 import { calendarTitle } from "../conversations/queues/calendar-title";
 import {
   describeDate,

@@ -1,14 +1,14 @@
 // A duration as a number and a unit.
 
 import { useState } from "preact/hooks";
+import { renderOptions } from "../../kit";
 import {
   type DurationUnit,
   formatDuration,
   largestWholeUnit,
   parseDuration,
   UNIT_SECONDS,
-} from "../../document-durations";
-import { renderOptions } from "../../kit";
+} from "../../language/document-durations";
 import { t } from "../texts";
 import { Field, type FieldProps } from "./field";
 

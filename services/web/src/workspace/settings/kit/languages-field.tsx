@@ -3,8 +3,8 @@
 import { PlusIcon } from "lucide-preact";
 import { useMemo, useState } from "preact/hooks";
 import { Picker } from "../../kit";
-import { languageName } from "../../page-language";
-import { listOtherLanguages, VISITOR_LANGUAGES } from "../../visitor-languages";
+import { languageName } from "../../language/page-language";
+import { listOtherLanguages, VISITOR_LANGUAGES } from "../../language/visitor-languages";
 import { t } from "../texts";
 import { CheckboxGroup } from "./choice-fields";
 import type { FieldProps } from "./field";

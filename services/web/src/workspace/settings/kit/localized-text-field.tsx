@@ -2,8 +2,8 @@
 
 import { useRef, useState } from "preact/hooks";
 import { Button, Notice, renderOptions } from "../../kit";
-import { languageName, TEXTS_LANGUAGE } from "../../page-language";
-import { VISITOR_LANGUAGES } from "../../visitor-languages";
+import { languageName, TEXTS_LANGUAGE } from "../../language/page-language";
+import { VISITOR_LANGUAGES } from "../../language/visitor-languages";
 import { isSameJson } from "../document/document-path";
 import type { DocumentLocalizedText as Texts } from "../document/site-document";
 import {

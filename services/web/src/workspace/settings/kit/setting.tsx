@@ -1,6 +1,6 @@
 // The field of a plain setting. The schema decides its control, its default and its bounds.
 
-import { type DurationUnit, parseDuration, UNIT_SECONDS } from "../../document-durations";
+import { type DurationUnit, parseDuration, UNIT_SECONDS } from "../../language/document-durations";
 import type { DocumentPath } from "../document/document-path";
 import { queueTitle } from "../document/site-document";
 import { type SettingSchema, schemaAt, settingTexts } from "../document/site-schema";

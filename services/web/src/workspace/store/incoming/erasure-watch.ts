@@ -6,8 +6,8 @@
 
 import type { ServerFrame } from "@frontdesk/client/staff";
 import { readStoredText, writeStoredText } from "../../../ui/browser-storage";
+import { customerCache } from "../chat/customer-name";
 import { spreadOverTeamMs } from "../colleagues";
-import { customerCache } from "../customer-name";
 import { pacedTask, serialTask } from "../serial-task";
 import type { StaffStore } from "../staff-store";
 

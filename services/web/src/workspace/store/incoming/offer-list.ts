@@ -13,7 +13,7 @@ import type { OfferPush } from "@frontdesk/client/staff";
 import { readStoredJson, removeStoredKey, writeStoredJson } from "../../../ui/browser-storage";
 import type { Notifier } from "../../team/notifications/notifier";
 import { t } from "../../texts";
-import { getCustomerName } from "../customer-name";
+import { getCustomerName } from "../chat/customer-name";
 
 const RING_INTERVAL_MS = 3_000;
 const MAX_MISSED_CHATS = 20;

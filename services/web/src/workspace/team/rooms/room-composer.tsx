@@ -11,7 +11,7 @@ import { useColleagueSuggestions } from "../../conversations/composer/mention-pi
 import { SuggestionList } from "../../conversations/composer/suggestion-list";
 import { IconButton } from "../../kit";
 import { currentRoute, navigate } from "../../navigation/router";
-import { findMentionedColleagueIds } from "../../store/mentions";
+import { findMentionedColleagueIds } from "../../store/chat/mentions";
 import { useWorkspace } from "../../store/use-workspace";
 import { getRoomList } from "./room-list";
 import { t } from "./texts";

@@ -4,8 +4,8 @@ import type { Room, RoomMessage } from "@frontdesk/client/api";
 import { ArrowLeftIcon, PencilIcon, Trash2Icon, UserPlusIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
 import { formatDay, formatTimeOfDay } from "../../../ui/format";
-import { MessageText } from "../../../ui/markdown-text";
-import { useThreadScroll } from "../../../ui/thread-scroll";
+import { MessageText } from "../../../ui/text/markdown-text";
+import { useThreadScroll } from "../../../ui/thread/thread-scroll";
 import {
   bindText,
   ConfirmButton,
@@ -18,8 +18,8 @@ import {
   Picker,
   useSeenVersion,
 } from "../../kit";
+import { PAGE_LANGUAGE } from "../../language/page-language";
 import { navigate, usePageTitle, useRoute } from "../../navigation/router";
-import { PAGE_LANGUAGE } from "../../page-language";
 import { describeFailure } from "../../problems/problem-texts";
 import { useQuery, useStaffStore, useWorkspace } from "../../store/use-workspace";
 import { AgentAvatar } from "../agents/agent-avatar";

@@ -11,7 +11,7 @@ import { AgentAvatar } from "../agents/agent-avatar";
 import { getRoomList } from "./room-list";
 import { RoomPane } from "./room-pane";
 import { t } from "./texts";
-import "../../../ui/messages.css";
+import "../../../ui/thread/messages.css";
 import "../../conversations/composer/composer.css";
 import "./rooms.css";
 

@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import cases from "../../../../../../lib/conversation/src/content/messages/literal_signs.json";
 import { FUZZ_RUNS, forAll } from "../../../../fuzz/client-test-helpers";
-import { protectLiteralSigns } from "../../../../ui/literal-signs";
+import { protectLiteralSigns } from "../../../../ui/text/literal-signs";
 import { parseMarkdown, parsePlainText, writeMarkdown } from "./markdown";
 import { schema } from "./schema";
 

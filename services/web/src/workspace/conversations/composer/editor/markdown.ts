@@ -6,9 +6,9 @@
 
 import type { MarkedToken, Token } from "marked";
 import type { Attrs, Mark, MarkType, Node } from "prosemirror-model";
-import { splitTextAtLinks } from "../../../../ui/link-finder";
-import { keepAsMarks } from "../../../../ui/literal-signs";
-import { lexMarkdown } from "../../../../ui/markdown-lexer";
+import { splitTextAtLinks } from "../../../../ui/text/link-finder";
+import { keepAsMarks } from "../../../../ui/text/literal-signs";
+import { lexMarkdown } from "../../../../ui/text/markdown-lexer";
 import { type EditorSchema, parseLink, schema } from "./schema";
 
 const { nodes, marks } = schema;

@@ -3,7 +3,7 @@
 
 import { Schema } from "prosemirror-model";
 import { bulletList, listItem, orderedList } from "prosemirror-schema-list";
-import { parseWebAddress } from "../../../../ui/links";
+import { parseWebAddress } from "../../../../ui/text/links";
 
 /** The attributes of a link; false unless it leads to the web or to a mailbox. */
 export function parseLink(address: string): { href: string } | false {

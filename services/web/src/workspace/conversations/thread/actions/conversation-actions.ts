@@ -39,13 +39,13 @@ import { isMessenger } from "../../../channels/messengers/deliveries";
 import { findOpenCall } from "../../../channels/voice-calls/open-call";
 import type { UngroupedCommand } from "../../../navigation/commands";
 import { navigate, routeHref } from "../../../navigation/router";
-import type { ChatProps } from "../../../store/chat-props";
 import {
   assignConversation,
   reopenConversation,
   setFollowing,
-} from "../../../store/conversation-updates";
-import { sendDraft } from "../../../store/drafting";
+} from "../../../store/actions/conversation-updates";
+import { sendDraft } from "../../../store/actions/drafting";
+import type { ChatProps } from "../../../store/chat-props";
 import { t } from "../texts";
 import { markAsSpam, markAsUnread, resolveConversation } from "./conversation-changes";
 import type { DialogName } from "./conversation-dialog";

@@ -3,15 +3,15 @@
 import { ConnectionLostError, isMessageRequest } from "@frontdesk/client/staff";
 import { runCommand } from "../../../navigation/commands";
 import { isAboutUnseenMessage, requestErrorText } from "../../../problems/request-error-texts";
-import type { ChatProps } from "../../../store/chat-props";
 import {
   assignConversation,
   moveToQueue,
   undoPuttingAside,
-} from "../../../store/conversation-updates";
-import { listUnsentReplies } from "../../../store/scheduled-replies";
-import type { SeenEvents } from "../../../store/staff-chat";
-import { offerUndo, type UndoableAction } from "../../../store/undo";
+} from "../../../store/actions/conversation-updates";
+import { listUnsentReplies } from "../../../store/actions/scheduled-replies";
+import { offerUndo, type UndoableAction } from "../../../store/actions/undo";
+import type { SeenEvents } from "../../../store/chat/staff-chat";
+import type { ChatProps } from "../../../store/chat-props";
 import { snoozedText } from "../../tickets/ticket-texts";
 import { t } from "../texts";
 

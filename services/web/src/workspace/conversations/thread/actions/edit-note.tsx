@@ -2,11 +2,11 @@
 
 import { PencilIcon } from "lucide-preact";
 import { useRef, useState } from "preact/hooks";
-import type { MessageLine } from "../../../../ui/thread-lines";
+import type { MessageLine } from "../../../../ui/thread/thread-lines";
 import { FormDialog, IconButton, useSeenVersion } from "../../../kit";
 import { useCommands } from "../../../navigation/commands";
 import { describeFailure } from "../../../problems/problem-texts";
-import type { StaffChat } from "../../../store/staff-chat";
+import type { StaffChat } from "../../../store/chat/staff-chat";
 import { useStaffStore } from "../../../store/use-workspace";
 import { DialogEditor } from "../../composer/dialog-editor";
 import { t } from "../texts";

@@ -4,7 +4,7 @@ import { AlarmClockIcon, CalendarIcon, ReplyIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
 import { bindText, Dialog, FormDialog, Labeled, OptionList } from "../../../kit";
 import { listOptions } from "../../../kit/picker";
-import { PAGE_LANGUAGE } from "../../../page-language";
+import { PAGE_LANGUAGE } from "../../../language/page-language";
 import { useStaffStore } from "../../../store/use-workspace";
 import { listSnoozeTimes, MAX_SNOOZE_MS, toLocalDateTime } from "../../tickets/snooze-times";
 import { formatMoment } from "../../tickets/ticket-texts";

@@ -1,7 +1,7 @@
 // Downloads the transcript of a conversation, or sends it by email.
 
 import { useState } from "preact/hooks";
-import { saveBlob } from "../../../../ui/save-blob";
+import { saveBlob } from "../../../../ui/files/save-blob";
 import { bindText, FormDialog, Labeled, renderOptions, Segments } from "../../../kit";
 import type { ChatDialogProps } from "../../../store/chat-props";
 import { t } from "../texts";

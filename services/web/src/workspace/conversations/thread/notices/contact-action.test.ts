@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
+import { createChat } from "../../../store/chat/fake-chat";
+import type { StaffChat } from "../../../store/chat/staff-chat";
 import { alex } from "../../../store/fake-browser";
-import { createChat } from "../../../store/fake-chat";
-import type { StaffChat } from "../../../store/staff-chat";
 import { findContactAction } from "./contact-action";
 
 const linkOf = (details: Partial<StaffChat>) =>

@@ -1,6 +1,6 @@
 // Offers the agent's own mail program or phone for a customer that Frontdesk cannot reach. Pure.
 
-import type { StaffChat } from "../../../store/staff-chat";
+import type { StaffChat } from "../../../store/chat/staff-chat";
 import { t } from "./texts";
 
 export function findContactAction(chat: StaffChat) {

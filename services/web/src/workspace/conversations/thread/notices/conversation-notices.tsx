@@ -4,7 +4,7 @@ import { createPortal } from "preact";
 import { useStore } from "../../../../ui/observable-store";
 import { Button, Popover } from "../../../kit";
 import { offeredLanguage } from "../../../knowledge/copilot/chat-facts";
-import { customerCache } from "../../../store/customer-name";
+import { customerCache } from "../../../store/chat/customer-name";
 import { useQuery } from "../../../store/use-workspace";
 import { useDestination } from "../../composer/reply-destination";
 import type { ActionProps } from "../conversation-header";

@@ -45,12 +45,12 @@ import {
   translatedLanguage,
 } from "../../../knowledge/copilot/chat-facts";
 import { chooseLanguage } from "../../../knowledge/copilot/use-copilot";
+import { languageName, PAGE_LANGUAGE } from "../../../language/page-language";
 import { runCommand } from "../../../navigation/commands";
 import { conversationHref } from "../../../navigation/router";
-import { languageName, PAGE_LANGUAGE } from "../../../page-language";
-import { chooseCopies } from "../../../store/drafting";
-import { listUnsentReplies } from "../../../store/scheduled-replies";
-import { isStaffMember, type StaffChat } from "../../../store/staff-chat";
+import { chooseCopies } from "../../../store/actions/drafting";
+import { listUnsentReplies } from "../../../store/actions/scheduled-replies";
+import { isStaffMember, type StaffChat } from "../../../store/chat/staff-chat";
 import { agentName } from "../../../team/agents/agent-name";
 import type { Destination } from "../../composer/reply-destination";
 import { mergeConversation } from "../../merge-split/merge-dialogs";
@@ -58,7 +58,7 @@ import { snoozedText } from "../../tickets/ticket-texts";
 import type { ActionName } from "../actions/conversation-actions";
 import type { DialogName } from "../actions/conversation-dialog";
 import { findChatOfOwner, findChatToAnswer, type ThreadProps } from "../linked-chats";
-import { staffNoticeText } from "../staff-notices";
+import { staffNoticeText } from "../messages/staff-notices";
 import { findContactAction } from "./contact-action";
 import { t } from "./texts";
 import type english from "./texts/en.json";

@@ -4,7 +4,7 @@
 
 import type { Participant } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
-import type { StaffChat } from "../../../store/staff-chat";
+import type { StaffChat } from "../../../store/chat/staff-chat";
 import type { StaffStore } from "../../../store/staff-store";
 
 /** An agent who moves through the list passes a conversation without a request. */

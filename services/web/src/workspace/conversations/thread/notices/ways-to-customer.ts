@@ -1,7 +1,7 @@
 // Finds what an agent can do if a reply may reach nobody. The server decides where a reply goes.
 
 import { sendRepliesTo } from "../../../customers/records/customer-actions";
-import { customerCache } from "../../../store/customer-name";
+import { customerCache } from "../../../store/chat/customer-name";
 import { findContactAction } from "./contact-action";
 import type { NoticeAction, NoticeFacts } from "./notice-list";
 import { t } from "./texts";

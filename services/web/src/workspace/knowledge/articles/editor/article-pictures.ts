@@ -10,9 +10,9 @@ import {
   removeStoredKey,
   writeStoredText,
 } from "../../../../ui/browser-storage";
-import { shrinkPicture } from "../../../../ui/shrink-picture";
-import { decodeStoredFiles } from "../../../../ui/stored-files";
-import { UploadList } from "../../../../ui/uploads";
+import { shrinkPicture } from "../../../../ui/files/shrink-picture";
+import { decodeStoredFiles } from "../../../../ui/files/stored-files";
+import { UploadList } from "../../../../ui/files/uploads";
 import type { StaffStore } from "../../../store/staff-store";
 import { t } from "../texts";
 import { writeArticle } from "./markdown";

@@ -4,8 +4,8 @@ import { FileCodeIcon, Heading2Icon, Heading3Icon, ImageIcon, TableIcon } from "
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { type Command, NodeSelection } from "prosemirror-state";
 import type { EditorView } from "prosemirror-view";
-import { UploadListView } from "../../../../ui/file-upload";
-import "../../../../ui/messages.css";
+import { UploadListView } from "../../../../ui/files/file-upload";
+import "../../../../ui/thread/messages.css";
 import type { FieldControls, FieldProps } from "../../../conversations/composer/composer-field";
 import { FormatButtons } from "../../../conversations/composer/composer-tools";
 import { createUploadTexts } from "../../../conversations/composer/draft-files";

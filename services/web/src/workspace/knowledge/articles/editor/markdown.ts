@@ -3,7 +3,7 @@
 
 import { Lexer, type MarkedToken, type Token, type Tokens } from "marked";
 import type { Mark, Node } from "prosemirror-model";
-import { decodeEntities } from "../../../../ui/html-entities";
+import { decodeEntities } from "../../../../ui/text/html-entities";
 import { writeCode, writeLine } from "../../../conversations/composer/editor/markdown";
 import { schema } from "./schema";
 

@@ -2,7 +2,7 @@
 // editor cannot show, such as HTML, stays as its source.
 
 import { type Node, type NodeSpec, Schema } from "prosemirror-model";
-import { parseWebAddress } from "../../../../ui/links";
+import { parseWebAddress } from "../../../../ui/text/links";
 import { writeTarget } from "../../../conversations/composer/editor/markdown";
 import { schema as messageSchema, parseLink } from "../../../conversations/composer/editor/schema";
 

@@ -1,7 +1,7 @@
 // Shows groups of visitors, with their confidence intervals on one scale.
 
 import type { ConfidenceInterval } from "@frontdesk/client/api";
-import { PAGE_LANGUAGE } from "../../../page-language";
+import { PAGE_LANGUAGE } from "../../../language/page-language";
 import { t } from "./texts";
 import "./group-results.css";
 

@@ -2,9 +2,9 @@
 
 import { DownloadIcon } from "lucide-preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { saveBlob } from "../../../../ui/save-blob";
-import { formatCsv } from "../../../../ui/spreadsheet-csv";
-import { PAGE_LANGUAGE } from "../../../page-language";
+import { saveBlob } from "../../../../ui/files/save-blob";
+import { formatCsv } from "../../../../ui/files/spreadsheet-csv";
+import { PAGE_LANGUAGE } from "../../../language/page-language";
 import { useStaffStore } from "../../../store/use-workspace";
 import type { SiteDocument } from "../../document/site-document";
 import { Button } from "../../kit";

@@ -4,9 +4,9 @@ import "./audit.css";
 import type { AuditName } from "@frontdesk/client/api";
 import { ChevronDownIcon, SearchXIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { describeTime } from "../../../dates";
+import { describeTime } from "../../../language/dates";
+import { PAGE_LANGUAGE } from "../../../language/page-language";
 import { navigate, routeHref, useRoute } from "../../../navigation/router";
-import { PAGE_LANGUAGE } from "../../../page-language";
 import { usePagedAnswer } from "../../../store/paged-answer";
 import type { SiteDocument } from "../../document/site-document";
 import {

@@ -6,7 +6,7 @@
 
 import type { AuditEntry, AuditName } from "@frontdesk/client/api";
 import { decodeJson, decodeObject } from "@frontdesk/client/decode";
-import { PAGE_LANGUAGE } from "../../../page-language";
+import { PAGE_LANGUAGE } from "../../../language/page-language";
 import type { SiteDocument } from "../../document/site-document";
 import { settingTexts } from "../../document/site-schema";
 import { t as people } from "../people/texts";

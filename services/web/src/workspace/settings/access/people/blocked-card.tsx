@@ -1,8 +1,8 @@
 // Lists the blocked visitors and lifts their blocks.
 
 import type { VisitorBlock } from "@frontdesk/client/api";
-import { describeTime } from "../../../dates";
-import { useCustomerName } from "../../../store/customer-name";
+import { describeTime } from "../../../language/dates";
+import { useCustomerName } from "../../../store/chat/customer-name";
 import { useQuery } from "../../../store/use-workspace";
 import { Button, Card, LoadFailure, Loading } from "../../kit";
 import { useSettings } from "../../settings-store";

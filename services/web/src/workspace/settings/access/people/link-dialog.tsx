@@ -1,7 +1,7 @@
 // Creates the link of an invitation or a reset, and shows it once.
 
-import { describeTime } from "../../../dates";
-import { PAGE_LANGUAGE } from "../../../page-language";
+import { describeTime } from "../../../language/dates";
+import { PAGE_LANGUAGE } from "../../../language/page-language";
 import { useEmailSending } from "../../channels/email/use-email-sending";
 import type { DocumentAgent } from "../../document/site-document";
 import { Button, CopyField, Dialog } from "../../kit";

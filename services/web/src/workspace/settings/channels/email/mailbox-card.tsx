@@ -1,6 +1,6 @@
 // Whether the operator's mailbox can be read, and how many emails wait there.
 
-import { describeTime } from "../../../dates";
+import { describeTime } from "../../../language/dates";
 import { useQuery } from "../../../store/use-workspace";
 import { Badge, Card, LoadFailure, Notice, ProblemText } from "../../kit";
 import { t } from "./texts";

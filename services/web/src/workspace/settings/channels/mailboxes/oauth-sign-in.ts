@@ -2,8 +2,8 @@
 // browser never sees a token of the mailbox. It stores no secret either.
 
 import type { MailboxOauth } from "@frontdesk/client/api";
-import { parseWebAddress } from "../../../../ui/links";
-import { getBaseUrl } from "../../../base-url";
+import { parseWebAddress } from "../../../../ui/text/links";
+import { getBaseUrl } from "../../../navigation/base-url";
 import { createOauthState, waitForOauthAnswer } from "../../../navigation/oauth-window";
 import { authorizationUrl } from "./providers";
 import { t } from "./texts";

@@ -2,7 +2,7 @@
 
 import type { ApiResponse } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
-import { PAGE_LANGUAGE } from "../../../page-language";
+import { PAGE_LANGUAGE } from "../../../language/page-language";
 import { useQuery } from "../../../store/use-workspace";
 import { useSettings } from "../../settings-store";
 

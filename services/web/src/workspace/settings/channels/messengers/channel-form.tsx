@@ -5,11 +5,11 @@ import type { RenderableProps } from "preact";
 import { useState } from "preact/hooks";
 import { kindTitle } from "../../../channels/messengers/site-channels";
 import { useSeenVersion } from "../../../kit";
-import { languageName } from "../../../page-language";
+import { languageName } from "../../../language/page-language";
+import { VISITOR_LANGUAGES } from "../../../language/visitor-languages";
 import { isStaleVersion } from "../../../problems/problem-cause";
 import { describeFailure } from "../../../problems/problem-texts";
 import { useStaffStore } from "../../../store/use-workspace";
-import { VISITOR_LANGUAGES } from "../../../visitor-languages";
 import {
   Card,
   FieldRow,

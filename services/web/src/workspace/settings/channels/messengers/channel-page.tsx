@@ -3,7 +3,7 @@
 import type { SiteChannel } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { kindTitle } from "../../../channels/messengers/site-channels";
-import { describeTime } from "../../../dates";
+import { describeTime } from "../../../language/dates";
 import { useStaffStore } from "../../../store/use-workspace";
 import { Badge, Button, Card, ConfirmButton, CopyField, Notice, Page } from "../../kit";
 import { openSettings, settingsHref } from "../../routing";

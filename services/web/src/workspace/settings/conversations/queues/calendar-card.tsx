@@ -1,7 +1,7 @@
 // One calendar: its week, its time zone, its holidays, and what visitors meet outside of it.
 
 import { useMemo, useState } from "preact/hooks";
-import { PAGE_LANGUAGE } from "../../../page-language";
+import { PAGE_LANGUAGE } from "../../../language/page-language";
 import { type DocumentPath, formatPath, isSameJson } from "../../document/document-path";
 import { type DocumentCalendar, queueTitle } from "../../document/site-document";
 import {

@@ -3,7 +3,7 @@
 import { type ApiResponse, HttpError } from "@frontdesk/client/api";
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { PAGE_LANGUAGE } from "../../../page-language";
+import { PAGE_LANGUAGE } from "../../../language/page-language";
 import { describeFailure } from "../../../problems/problem-texts";
 import type { DocumentPath } from "../../document/document-path";
 import type { ShiftsByDay } from "../../document/site-document";

@@ -1,6 +1,6 @@
 // Changes of queues and calendars that keep the references between them valid. Pure.
 
-import { foldText } from "../../../../ui/fold-text";
+import { foldText } from "../../../../ui/text/fold-text";
 import type { DocumentCalendar, DocumentQueue, SiteDocument } from "../../document/site-document";
 import { uniqueName } from "../rules/rule-document";
 import { USUAL_SHIFT, WEEKDAYS } from "./opening-hours";

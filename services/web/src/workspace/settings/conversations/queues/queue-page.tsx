@@ -1,7 +1,7 @@
 // The settings of one queue. Its SLA targets have a page of their own.
 
 import { Trash2Icon } from "lucide-preact";
-import { formatDuration, parseDuration, UNIT_SECONDS } from "../../../document-durations";
+import { formatDuration, parseDuration, UNIT_SECONDS } from "../../../language/document-durations";
 import { SkillsField } from "../../access/people/skills-field";
 import type { DocumentPath } from "../../document/document-path";
 import {

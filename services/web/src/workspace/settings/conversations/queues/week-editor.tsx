@@ -2,7 +2,7 @@
 
 import { CopyIcon, PlusIcon, XIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
-import { PAGE_LANGUAGE } from "../../../page-language";
+import { PAGE_LANGUAGE } from "../../../language/page-language";
 import type { DocumentPath } from "../../document/document-path";
 import type { ShiftsByDay } from "../../document/site-document";
 import { IconButton, SwitchField } from "../../kit";

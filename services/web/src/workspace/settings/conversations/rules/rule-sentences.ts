@@ -1,8 +1,8 @@
 // Describes a rule in one sentence, for people who have never seen the document. Pure.
 
 import { titleOf } from "../../../conversations/tickets/ticket-texts";
-import { describeDuration, parseDuration } from "../../../document-durations";
-import { languageName, PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../../../page-language";
+import { describeDuration, parseDuration } from "../../../language/document-durations";
+import { languageName, PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../../../language/page-language";
 import type { DocumentRoute } from "../../document/site-document";
 import { calendarTitle } from "../queues/calendar-title";
 import {

@@ -1,6 +1,6 @@
 // Rules and questions that most shops want. Pure.
 
-import { TEXTS_LANGUAGE } from "../../../page-language";
+import { TEXTS_LANGUAGE } from "../../../language/page-language";
 import { type DocumentPath, isJsonObject } from "../../document/document-path";
 import type { SiteDocument } from "../../document/site-document";
 import { siteLanguages } from "../../kit/languages";

@@ -2,7 +2,7 @@
 
 import { HttpError, type TriedRule, type TryRulesResponse } from "@frontdesk/client/api";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { describeTime } from "../../../dates";
+import { describeTime } from "../../../language/dates";
 import { Card } from "../../kit";
 import { useSettings } from "../../settings-store";
 import type { Rule } from "./rule-document";

@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import { WidgetPreview } from "../../../../widget/preview-frame";
 import { renderOptions } from "../../../kit";
-import { languageName, TEXTS_LANGUAGE } from "../../../page-language";
+import { languageName, TEXTS_LANGUAGE } from "../../../language/page-language";
 import { useDocument } from "../../settings-store";
 import { type EmailTemplate, type LocalizedText, pickText, type Question } from "./rule-document";
 import { t } from "./texts";

@@ -1,7 +1,7 @@
 // The access of the team, the text to which visitors agree, the data that the site accepts, and how
 // long it keeps them.
 
-import { parseDuration } from "../../../document-durations";
+import { parseDuration } from "../../../language/document-durations";
 import { inSiteLanguages } from "../../conversations/rules/rule-templates";
 import SAMPLES from "../../conversations/rules/sample-texts.json";
 import { Card, FieldRow, Notice, Page, Setting, SettingRow, SwitchField } from "../../kit";

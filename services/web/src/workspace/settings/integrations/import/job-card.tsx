@@ -3,11 +3,11 @@
 import type { ImportCount, ImportJob } from "@frontdesk/client/api";
 import { DownloadIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { saveBlob } from "../../../../ui/save-blob";
-import { type CsvCell, formatCsv } from "../../../../ui/spreadsheet-csv";
-import { describeTime } from "../../../dates";
-import { roundToShownUnit, shortWaitText } from "../../../durations";
-import { PAGE_LANGUAGE } from "../../../page-language";
+import { saveBlob } from "../../../../ui/files/save-blob";
+import { type CsvCell, formatCsv } from "../../../../ui/files/spreadsheet-csv";
+import { describeTime } from "../../../language/dates";
+import { roundToShownUnit, shortWaitText } from "../../../language/durations";
+import { PAGE_LANGUAGE } from "../../../language/page-language";
 import { describeFailure } from "../../../problems/problem-texts";
 import { useStaffStore } from "../../../store/use-workspace";
 import { Button, Card, ConfirmButton, Notice, Table, type Tone } from "../../kit";

@@ -3,7 +3,7 @@
 
 import type { ImportLogin, ImportMapping, ImportPreview } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
-import { PAGE_LANGUAGE } from "../../../page-language";
+import { PAGE_LANGUAGE } from "../../../language/page-language";
 import { describeFailure } from "../../../problems/problem-texts";
 import { useStaffStore } from "../../../store/use-workspace";
 import { bindText, FormDialog, Labeled, renderOptions, Table, useQueueOptions } from "../../kit";

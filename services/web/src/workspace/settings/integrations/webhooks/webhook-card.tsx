@@ -3,7 +3,7 @@
 import type { WebhookStatus } from "@frontdesk/client/api";
 import { ChevronDownIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { describeTime } from "../../../dates";
+import { describeTime } from "../../../language/dates";
 import { type DocumentWebhook, isCard } from "../../document/site-document";
 import { Badge } from "../../kit";
 import { useDocument } from "../../settings-store";

@@ -3,7 +3,7 @@
 import type { ConfigurationVersion } from "@frontdesk/client/api";
 import { ChevronDownIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { describeTime } from "../../../dates";
+import { describeTime } from "../../../language/dates";
 import { useQuery } from "../../../store/use-workspace";
 import { ChangeList } from "../../document/change-list";
 import type { SiteDocument } from "../../document/site-document";

@@ -3,7 +3,7 @@
 import type { ApiKey, CreateApiKeyRequest } from "@frontdesk/client/api";
 import { KeyRoundIcon, PlusIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { describeTime } from "../../../dates";
+import { describeTime } from "../../../language/dates";
 import { useQuery } from "../../../store/use-workspace";
 import {
   Badge,

@@ -2,7 +2,7 @@
 
 import type { IdentitySecret } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
-import { describeTime } from "../../../dates";
+import { describeTime } from "../../../language/dates";
 import { useQuery } from "../../../store/use-workspace";
 import {
   Badge,

@@ -1,7 +1,7 @@
 // A real chat with the site's own widget, in a frame that ends with this step.
 
 import { useState } from "preact/hooks";
-import { TEXTS_LANGUAGE } from "../../../page-language";
+import { TEXTS_LANGUAGE } from "../../../language/page-language";
 import { useStaffStore } from "../../../store/use-workspace";
 import { Button } from "../../kit";
 import { t } from "./texts";

@@ -1,7 +1,7 @@
 // Uploads a picture and puts its id into the draft.
 
 import { useRef, useState } from "preact/hooks";
-import { shrinkPicture } from "../../../../ui/shrink-picture";
+import { shrinkPicture } from "../../../../ui/files/shrink-picture";
 import { describeFailure } from "../../../problems/problem-texts";
 import type { FieldProps } from "../../kit";
 import { Button, FieldGroup, RemoveItemButton } from "../../kit";

@@ -3,7 +3,7 @@
 import "./widget.css";
 import { useState } from "preact/hooks";
 import { WidgetPreview } from "../../../../widget/preview-frame";
-import { TEXTS_LANGUAGE } from "../../../page-language";
+import { TEXTS_LANGUAGE } from "../../../language/page-language";
 import { Card, Page, SegmentedField, Setting } from "../../kit";
 import { useDocument } from "../../settings-store";
 import { t as common } from "../../texts";

@@ -3,9 +3,9 @@
 import { useEffect, useState } from "preact/hooks";
 import { AppFiles } from "../../../../widget/loader/app-files";
 import english from "../../../../widget/texts/en.json";
-import { languageName } from "../../../page-language";
+import { languageName } from "../../../language/page-language";
+import { VISITOR_LANGUAGES } from "../../../language/visitor-languages";
 import { useStaffStore } from "../../../store/use-workspace";
-import { VISITOR_LANGUAGES } from "../../../visitor-languages";
 import { schemaAt } from "../../document/site-schema";
 import { Card, LocalizedTextField, SelectField } from "../../kit";
 import { siteLanguages } from "../../kit/languages";

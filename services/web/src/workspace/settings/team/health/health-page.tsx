@@ -2,7 +2,7 @@
 
 import type { ApiResponse } from "@frontdesk/client/api";
 import { HeartPulseIcon } from "lucide-preact";
-import { describeTime } from "../../../dates";
+import { describeTime } from "../../../language/dates";
 import { useQuery, useWorkspace } from "../../../store/use-workspace";
 import { Badge, Card, EmptyState, LoadFailure, Loading, Page, ProblemText } from "../../kit";
 import { settingsHref } from "../../routing";

@@ -1,0 +1,30 @@
+// The supervisor's button that removes the text and the files of one message.
+
+import type { ConversationEvent } from "@frontdesk/client/staff";
+import { Trash2Icon } from "lucide-preact";
+import { ConfirmButton } from "../../../kit";
+import { useStaffStore } from "../../../store/use-workspace";
+import { t } from "../texts";
+
+export function RemoveMessageButton({
+  event: { conversationId, seq },
+}: {
+  event: ConversationEvent;
+}) {
+  const store = useStaffStore();
+  const remove = async () =>
+    (await store.attempt(() => store.call("RemoveMessage", { conversationId, seq }))) !== undefined;
+  if (!store.isSupervisor) return null;
+  return (
+    <ConfirmButton
+      danger
+      class="icon-button small message-action"
+      Icon={Trash2Icon}
+      label={t("removeMessage")}
+      submitLabel={t("remove")}
+      submit={remove}
+    >
+      <p class="muted">{t("removeMessageHint")}</p>
+    </ConfirmButton>
+  );
+}
