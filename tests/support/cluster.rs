@@ -1,7 +1,7 @@
 //! Starts a separate cluster for a test: the real binary with `frontdesk cluster up`. Can also send
 //! signals to its processes.
 
-use crate::deadline::{wait_until, with_timeout};
+use crate::deadline::wait_until;
 use crate::gateway::TestGateway;
 use crate::http_client::TestHttpClient;
 use crate::process::TestProcess;
@@ -81,13 +81,7 @@ impl TestCluster {
         }
 
         let mut process = TestProcess::start(&mut command);
-        let first_line =
-            with_timeout(START_TIMEOUT, "the cluster is ready", process.next_stdout_line()).await;
-        let ready_json = first_line.unwrap_or_else(|| {
-            panic!("the cluster ended before it was ready:\n{}", process.recent_output())
-        });
-        let ready_message = serde_json::from_str(&ready_json)
-            .unwrap_or_else(|e| panic!("invalid ready message ({e}): {ready_json}"));
+        let (ready_message, ready_json) = process.wait_until_ready(START_TIMEOUT).await;
         Self {
             process,
             ready_message,

@@ -1,8 +1,10 @@
 //! A child process with captured output. It is stopped when dropped.
 
+use crate::deadline::with_timeout;
 use crate::log_warnings;
 use frontdesk_store::free_port::reserve_free_port;
 use parking_lot::Mutex;
+use serde::de::DeserializeOwned;
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
@@ -106,6 +108,20 @@ impl TestProcess {
     /// The next line of standard output; `None` after the last one.
     pub async fn next_stdout_line(&mut self) -> Option<String> {
         self.stdout.recv().await
+    }
+
+    /// The message that a server or a cluster prints when it is ready, and its line of JSON.
+    pub(crate) async fn wait_until_ready<M: DeserializeOwned>(
+        &mut self,
+        timeout: Duration,
+    ) -> (M, String) {
+        let line = with_timeout(timeout, "Frontdesk is ready", self.next_stdout_line()).await;
+        let Some(line) = line else {
+            panic!("Frontdesk ended before it was ready:\n{}", self.recent_output());
+        };
+        let message = serde_json::from_str(&line)
+            .unwrap_or_else(|e| panic!("invalid ready message ({e}): {line}"));
+        (message, line)
     }
 
     /// Sends SIGKILL, so the program cannot clean up.

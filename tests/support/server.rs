@@ -1,7 +1,7 @@
 //! Starts a separate Frontdesk server for a test: the real binary with its own data folder.
 
 use crate::binary_paths;
-use crate::deadline::{STEP_TIMEOUT, wait_until, with_timeout};
+use crate::deadline::{STEP_TIMEOUT, wait_until};
 use crate::fake_clock::FakeClock;
 use crate::gateway::TestGateway;
 use crate::http_client::TestHttpClient;
@@ -185,13 +185,8 @@ impl TestServer {
         }
 
         let process = self.process.insert(TestProcess::start(&mut command));
-        let first_line =
-            with_timeout(START_TIMEOUT, "the server is ready", process.next_stdout_line()).await;
-        let first_line = first_line.unwrap_or_else(|| {
-            panic!("the server ended before it was ready:\n{}", process.recent_output())
-        });
-        let ready_message: ServerReadyMessage = serde_json::from_str(&first_line)
-            .unwrap_or_else(|e| panic!("invalid ready message ({e}): {first_line}"));
+        let (ready_message, first_line) =
+            process.wait_until_ready::<ServerReadyMessage>(START_TIMEOUT).await;
         assert_eq!(ready_message.event, "ready");
 
         match &mut self.ready_message {
