@@ -1,6 +1,6 @@
 //! Crawls real manuals, which MkDocs, Sphinx and rustdoc have built.
 
-use crate::server::features::websites::{crawl, read_article, serve_on_loopback};
+use crate::server::knowledge::websites::{crawl, read_article, serve_on_loopback};
 use axum::Router;
 use axum::http::{StatusCode, Uri};
 use axum::response::Html;

@@ -6,5 +6,5 @@ cd "$(dirname "$0")/../.."
 
 export FRONTDESK_BIN=${FRONTDESK_BIN:-$PWD/target/debug/frontdesk}
 export LOADTEST_BIN=${LOADTEST_BIN:-$(dirname "$FRONTDESK_BIN")/frontdesk-loadtest}
-export PYTHONPATH=${PYTHONPATH:+$PYTHONPATH:}$TOOL_FOLDERS
+export PYTHONPATH=${PYTHONPATH:+$PYTHONPATH:}$PWD/tests/support/python:$PWD/target/python/site:$TOOL_FOLDERS
 exec python3 -m pytest -p no:cacheprovider --junitxml="$REPORT" "$@"

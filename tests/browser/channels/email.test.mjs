@@ -133,7 +133,7 @@ test("the agent unfolds a quotation, gets the original, and replies to all", asy
   const { page } = agent;
   const key = (await frontdesk.ctl("bots", "create", "Email", "--scope", "email")).trim();
   const headers = { authorization: `Bearer ${key}`, "content-type": "message/rfc822" };
-  const samples = new URL("../../server/email/samples/", import.meta.url);
+  const samples = new URL("../../server/channels/email/samples/", import.meta.url);
   const post = async (name) => {
     const email = await readFile(new URL(`${name}.eml`, samples), "utf8");
     const body = email.replace("support@example.com", "support@demo.example");

@@ -5,7 +5,19 @@ import subprocess
 
 from harness import ENVIRONMENT, Frontdesk, wait_until
 from operator_commands import build_command, on_both_databases, operate, restart_role
-from test_sites import KEPT_TABLES, NAME, create_site, import_conversations, list_tables_with
+from second_site import KEPT_TABLES, NAME, create_site, list_tables_with
+
+
+def import_conversations(site, count):
+    at = "2020-01-01T00:00:00Z"
+    history = {"messages": [{"text": "Hello", "at": at}], "resolvedAt": at, "channel": "email"}
+    for start in range(0, count, 50):
+        names = [{"externalId": str(number)} for number in range(start, start + 50)]
+        conversations = [history | name | {"customer": name} for name in names]
+        batch = {"records": [{"conversation": one} for one in conversations]}
+        assert "problem" not in str(answer := site.call("POST", "/v1/records:import", batch)), (
+            answer
+        )
 
 
 @on_both_databases

@@ -1,10 +1,10 @@
 //! Answers to the sample mails, as Postfix delivers them.
 
-use crate::server::email::bracketed_value;
-use crate::server::email::over_http::EmailPoster;
-use crate::server::email::sample_emails::read_sample;
-use crate::server::email::{Supervisor, compose_email, start_servers};
-use crate::server::features::staff_accounts::call;
+use crate::server::access::staff_accounts::call;
+use crate::server::channels::email::bracketed_value;
+use crate::server::channels::email::over_http::EmailPoster;
+use crate::server::channels::email::sample_emails::read_sample;
+use crate::server::channels::email::{Supervisor, compose_email, start_servers};
 use frontdesk_proto::v1::SenderCheck;
 use mail_parser::MessageParser;
 use serde_json::{Value, json};

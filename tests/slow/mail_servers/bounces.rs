@@ -2,9 +2,9 @@
 //! returned header can lead a bounce to its conversation.
 
 use super::own_mailboxes::{local_options, send_question, send_reply, start_strict_mail_server};
-use crate::server::email::over_http::EmailPoster;
-use crate::server::email::{ADA, SUPPORT, Supervisor, compose_email, start_servers};
-use crate::server::features::health::wait_for_health;
+use crate::server::channels::email::over_http::EmailPoster;
+use crate::server::channels::email::{ADA, SUPPORT, Supervisor, compose_email, start_servers};
+use crate::server::team::health::wait_for_health;
 use frontdesk_proto::v1::ConversationPhase;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::mail_server::MailServer;

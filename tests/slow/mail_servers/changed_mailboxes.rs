@@ -2,7 +2,7 @@
 
 use super::over_imap::{options_for_mailbox, start_reading_server};
 use super::own_mailboxes::local_options;
-use crate::server::email::{ADA, SUPPORT, Supervisor, compose_email};
+use crate::server::channels::email::{ADA, SUPPORT, Supervisor, compose_email};
 use frontdesk_tests::mail_server::MailServer;
 use std::time::Duration;
 

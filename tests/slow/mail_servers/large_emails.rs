@@ -2,9 +2,9 @@
 //! bounces, or stays in its mailbox with a notice.
 
 use super::over_imap::{options_for_mailbox, start_reading_server};
-use crate::server::email::filtered::restore_newest_email;
-use crate::server::email::whole_emails::EmailWithFiles;
-use crate::server::email::{ADA, SUPPORT, Supervisor};
+use crate::server::channels::email::filtered::restore_newest_email;
+use crate::server::channels::email::whole_emails::EmailWithFiles;
+use crate::server::channels::email::{ADA, SUPPORT, Supervisor};
 use frontdesk_proto::v1::MessageOmission;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_tests::cluster::TestCluster;

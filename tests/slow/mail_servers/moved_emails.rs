@@ -1,7 +1,7 @@
 //! An email reaches the team in whose mailbox it lies, unless it was only forwarded there.
 
 use super::own_mailboxes::{local_options, send_question, start_strict_mail_server};
-use crate::server::email::{ADA, SUPPORT, Supervisor, compose_email};
+use crate::server::channels::email::{ADA, SUPPORT, Supervisor, compose_email};
 use frontdesk_tests::deadline::wait_until;
 
 const BILLING: &str = "billing@demo.example";

@@ -1,7 +1,7 @@
 //! Mails that pass through Postfix and Dovecot.
 
-use crate::server::email::filtered::restore_newest_email;
-use crate::server::email::{ADA, SUPPORT, Supervisor, bracketed_value, compose_email};
+use crate::server::channels::email::filtered::restore_newest_email;
+use crate::server::channels::email::{ADA, SUPPORT, Supervisor, bracketed_value, compose_email};
 use axum::Router;
 use axum::routing::{get, post};
 use frontdesk_client::Transport;
@@ -287,7 +287,7 @@ async fn unreadable_unaddressed_and_surplus_emails_all_arrive() {
 async fn mailbox_without_idle_is_polled_over_tls_of_a_trusted_authority() {
     let mut mail_server = MailServer::start().await;
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    crate::server::features::tls::create_certificate_for_name(
+    crate::server::sites::operation::tls::create_certificate_for_name(
         folder.path(),
         &mail_server.ip_address().to_string(),
     )

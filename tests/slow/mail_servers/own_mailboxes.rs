@@ -1,8 +1,8 @@
 //! Mailboxes that a site connects through the API, with Postfix and Dovecot.
 
 use super::over_imap::{options_for_mailbox, start_reading_server};
-use crate::server::email::bracketed_value;
-use crate::server::email::{ADA, SUPPORT, Supervisor, compose_email};
+use crate::server::channels::email::bracketed_value;
+use crate::server::channels::email::{ADA, SUPPORT, Supervisor, compose_email};
 use axum::Router;
 use axum::routing::{get, post};
 use frontdesk_proto::v1::ListMailboxesRequest;
@@ -125,7 +125,7 @@ async fn rejected_connection_names_its_field_and_saves_nothing() {
 async fn both_servers_are_reached_over_tls() {
     let mut mail_server = MailServer::start().await;
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    crate::server::features::tls::create_certificate_for_name(
+    crate::server::sites::operation::tls::create_certificate_for_name(
         folder.path(),
         &mail_server.ip_address().to_string(),
     )

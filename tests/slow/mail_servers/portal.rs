@@ -1,10 +1,10 @@
 //! Tests what the link in a mail allows.
 
-use crate::server::email::outgoing::{
+use crate::server::access::staff_accounts::call;
+use crate::server::channels::email::outgoing::{
     DOCUMENT, ReadEmail, mark_as_verified, start_chat, start_server_with_document,
 };
-use crate::server::features::rules::answer_question;
-use crate::server::features::staff_accounts::call;
+use crate::server::conversations::rules::answer_question;
 use frontdesk_client::{Transport, upload_attachment};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{

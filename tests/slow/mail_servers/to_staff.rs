@@ -1,8 +1,8 @@
 //! Tests invitations, new passwords and test mails, and TLS and the login at the SMTP server.
 
-use crate::server::email::outgoing::ReadEmail;
-use crate::server::features::staff_accounts::call;
-use crate::server::features::tls::create_certificate_for_name;
+use crate::server::access::staff_accounts::call;
+use crate::server::channels::email::outgoing::ReadEmail;
+use crate::server::sites::operation::tls::create_certificate_for_name;
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use serde_json::{Value, json};

@@ -1,6 +1,6 @@
 //! Tests unread answers, transcripts and the mails of rules.
 
-use crate::server::email::outgoing::{
+use crate::server::channels::email::outgoing::{
     DOCUMENT, ReadEmail, start_chat, start_server_with_document, wait_for_status,
 };
 use frontdesk_client::Transport;

@@ -2,8 +2,8 @@
 
 use super::over_imap::{options_for_mailbox, start_reading_server};
 use super::own_mailboxes::{send_question, send_reply};
-use crate::server::email::over_http::EmailPoster;
-use crate::server::email::{ADA, SUPPORT, Supervisor, bracketed_value, start_servers};
+use crate::server::channels::email::over_http::EmailPoster;
+use crate::server::channels::email::{ADA, SUPPORT, Supervisor, bracketed_value, start_servers};
 use frontdesk_tests::mail_server::MailServer;
 use serde_json::json;
 

@@ -19,7 +19,7 @@ from table import REPOSITORY, Table, UsageError, is_inside
 
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="tests/tools/runner", description=__doc__)
-    parser.add_argument("suites", nargs="*", help="such as unit, server/channels, ci or all")
+    parser.add_argument("suites", nargs="*", help="such as unit, server/pytest, ci or all")
     parser.add_argument("--only", help="a part of a test's name, or the path of a file or folder")
     parser.add_argument("--install", nargs="+", metavar="NEED", help="only install these needs")
     parser.add_argument("--write-readme", action="store_true", help="only update tests/README.md")

@@ -49,6 +49,7 @@ class Suite:
     needs: list[str]
     paths: list[str]
     repeats: list[str] = field(default_factory=list)
+    file_ending: str = ""
     before_build: bool = False
 
     @property
@@ -104,25 +105,26 @@ class Table:
             if not any(is_inside(suite.name, name) for suite in self.suites):
                 raise UsageError(
                     f"there is no suite named {name}. Choose from {', '.join(groups)}, ci and all, "
-                    "or name a row of tests/suites.toml, such as server/channels."
+                    "or name a row of tests/suites.toml, such as server/pytest."
                 )
         return [suite for suite in self.suites if any(is_inside(suite.name, n) for n in wanted)]
 
     def find_suite_of(self, file):
-        """The suite with the deepest path around this file, or None."""
+        """The suite with the deepest path around this file, or None. An ending decides a tie."""
         around = [
-            (len(path), suite)
+            ((len(path), len(suite.file_ending)), suite)
             for suite in self.suites
             for path in suite.paths
-            if is_inside(file, path)
+            if is_inside(file, path) and file.endswith(suite.file_ending)
         ]
         return max(around, key=lambda found: found[0], default=(0, None))[1]
 
     def list_foreign_paths(self, suite):
-        """The paths of other suites that lie inside those of this one."""
+        """The paths inside those of this suite whose Rust tests belong to other suites."""
         return [
             path
             for other in self.suites
             for path in other.paths
-            if other is not suite and any(is_inside(path, own) for own in suite.paths)
+            if other is not suite and not other.file_ending
+            if any(is_inside(path, own) for own in suite.paths)
         ]

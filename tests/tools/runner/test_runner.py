@@ -89,6 +89,12 @@ def test_suite_leaves_out_the_folders_of_deeper_suites():
     server = select_whole_suite(TABLE, TABLE.select(["server"])[0])
     included, excluded = server.arguments[-1].split(" - ")
     assert "test(/^server::/)" in included and "test(/^server::harness::/)" in excluded
+    assert "test(/^server::/)" not in excluded
+
+
+def test_suites_of_two_languages_share_a_folder():
+    runs = select_only(TABLE, "tests/server/knowledge")
+    assert [run.suite.name for run in runs] == ["server", "server/pytest"]
 
 
 @pytest.mark.parametrize(

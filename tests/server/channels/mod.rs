@@ -1,0 +1,3 @@
+//! Tests email. The tests of the messengers are written in Python.
+
+pub(crate) mod email;

@@ -1,0 +1,5 @@
+//! Tests webhooks, import and export.
+
+mod export;
+mod import;
+mod webhooks;

@@ -1,0 +1,5 @@
+//! Tests a site and its settings.
+
+pub(crate) mod operation;
+mod settings_api;
+mod site_configuration;

@@ -1,0 +1,3 @@
+//! Tests what the desk tells the team.
+
+pub(crate) mod health;

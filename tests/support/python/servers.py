@@ -1,0 +1,141 @@
+"""Starts the real server, programs that talk to it, and a proxy that cuts connections."""
+
+import asyncio
+import json
+import os
+import signal
+import subprocess
+from contextlib import asynccontextmanager, suppress
+from pathlib import Path
+
+from frontdesk import Agent, Visitor
+
+REPOSITORY = Path(__file__).parents[3]
+BINARY = os.environ["FRONTDESK_BIN"]
+# The binary would read other variables named FRONTDESK_… as settings.
+ENVIRONMENT = {name: text for name, text in os.environ.items() if not name.startswith("FRONTDESK_")}
+
+
+class Frontdesk:
+    def __init__(self, folder):
+        self.folder = folder
+        self.url = "http://127.0.0.1:0"
+        self.passwords = {}
+
+    def __enter__(self):
+        self.start()
+        return self
+
+    def __exit__(self, *_):
+        self.kill()
+
+    def start(self, has_sample_week=False, **variables):
+        """Starts on a free port. After `kill`, it starts on the same port with the same data."""
+        listen = self.url.removeprefix("http://")
+        options = ["--data", self.folder / "data", "--listen", listen, "--output", "json"]
+        self.process = subprocess.Popen(
+            [BINARY, "dev", *options, *([] if has_sample_week else ["--empty"])],
+            env=ENVIRONMENT
+            | {"FRONTDESK_GATEWAY__UNLIMITED_NETWORKS": '["127.0.0.1"]'}
+            | {"FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB": "64"}
+            | variables,
+            stdout=subprocess.PIPE,
+        )
+        ready = json.loads(self.process.stdout.readline())
+        self.url, self.site_key = ready["listen"], ready["siteKey"]
+        self.passwords = self.passwords or {a["role"]: a["password"] for a in ready["agents"]}
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+        self.process.stdout.close()
+
+    def ctl(self, *arguments):
+        command = [BINARY, "ctl", "--target", self.url, "--email", "supervisor@demo.example"]
+        environment = ENVIRONMENT | {"FRONTDESK_PASSWORD": self.passwords["administrator"]}
+        return subprocess.check_output([*command, *arguments], env=environment, text=True).strip()
+
+    def create_key(self, scope):
+        return self.ctl("bots", "create", "Shop", "--scope", scope)
+
+    def apply(self, document):
+        (self.folder / "desk.yaml").write_text(document)
+        self.ctl("apply", "--prune", "-f", self.folder / "desk.yaml")
+
+    def visitor(self, **options):
+        return Visitor(self.url, site_key=self.site_key, **options)
+
+    def agent(self, url=None):
+        password = self.passwords["agent"]
+        return Agent(url or self.url, site="demo", email="agent@demo.example", password=password)
+
+
+@asynccontextmanager
+async def run_program(*command, cwd=None, **variables):
+    """Kills the program and its children at the end of the block."""
+    process = await asyncio.create_subprocess_exec(
+        *command,
+        cwd=cwd,
+        env=ENVIRONMENT | variables,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        start_new_session=True,
+    )
+    try:
+        yield process
+    finally:
+        with suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
+        print((await process.communicate())[0].decode())
+
+
+class CuttingProxy:
+    """Cuts the connection instead of passing on an answer that contains one of the markers.
+
+    It cuts once for each marker. The server has then carried out a request whose answer is lost.
+    """
+
+    def __init__(self, target_url, markers):
+        self.port = int(target_url.rpartition(":")[2])
+        self.markers = list(markers)
+
+    async def __aenter__(self):
+        self.server = await asyncio.start_server(self.forward_connection, "127.0.0.1", 0)
+        self.url = f"http://127.0.0.1:{self.server.sockets[0].getsockname()[1]}"
+        return self
+
+    async def __aexit__(self, *_):
+        self.server.close()
+
+    async def forward_connection(self, from_client, to_client):
+        from_server, to_server = await asyncio.open_connection("127.0.0.1", self.port)
+
+        async def forward(reader, writer, markers):
+            with suppress(OSError, asyncio.CancelledError):
+                while data := await reader.read(65536):
+                    if marker := next((marker for marker in markers if marker in data), None):
+                        markers.remove(marker)
+                        break
+                    writer.write(data)
+            to_client.close()
+            to_server.close()
+
+        with suppress(asyncio.CancelledError):
+            await asyncio.gather(
+                forward(from_client, to_server, []), forward(from_server, to_client, self.markers)
+            )
+
+
+async def read_texts_until(chat, last_text):
+    """The texts of all messages from the beginning of the chat."""
+    texts = []
+    async for event in chat.events():
+        if event.message:
+            texts.append(event.message.text)
+            if event.message.text == last_text:
+                return texts
+    raise AssertionError(f"the events ended after {texts}")
+
+
+async def wait_for_event(chat, kind):
+    return await anext(getattr(e, kind) async for e in chat.events() if getattr(e, kind))
