@@ -106,7 +106,7 @@ case $name in
   bad-day)
     build
     install databases
-    python3 -B tests/benchmarks/bad_day "$@"
+    PYTHONPATH=tests/support/python python3 -B tests/benchmarks/bad_day "$@"
     ;;
   soak)
     SIM_SEED_COUNT=${SEEDS:-200} SIM_FIRST_SEED=${FIRST_SEED:-$(date +%s)} cargo test --locked --test simulation

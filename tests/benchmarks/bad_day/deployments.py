@@ -13,10 +13,12 @@ import tomllib
 import urllib.request
 from pathlib import Path
 
+import launcher
+
 REPOSITORY = Path(__file__).resolve().parents[3]
 FRONTDESK = os.environ.get("FRONTDESK_TEST_BINARY", REPOSITORY / "target/release/frontdesk")
 ADMIN_TOKEN = os.urandom(16).hex()
-ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("FRONTDESK_")} | {
+ENVIRONMENT = launcher.ENVIRONMENT | {
     "FRONTDESK_GATEWAY__UNLIMITED_NETWORKS": '["127.0.0.0/8"]',
     "FRONTDESK_TELEMETRY__ADMIN_TOKEN": ADMIN_TOKEN,
     # Debian keeps PgBouncer and the server programs of PostgreSQL off the path.
@@ -78,13 +80,13 @@ class Stage(contextlib.ExitStack):
         super().__init__()
         self.folder, self.options = folder, options
 
-    def start(self, command, log, env=None, stdout=None, stop_signal=signal.SIGKILL, **options):
+    def start(self, command, log, env=None, stop_signal=signal.SIGKILL, **options):
         with open(log, "ab") as output:
             process = subprocess.Popen(
                 [str(part) for part in command],
                 env=ENVIRONMENT | (env or {}),
                 stdin=subprocess.DEVNULL,
-                stdout=stdout or output,
+                stdout=output,
                 stderr=output,
                 start_new_session=True,
                 **options,
@@ -96,11 +98,10 @@ class Stage(contextlib.ExitStack):
     def start_until_ready(self, command, name, env=None):
         """Returns the process, its ready message and the file that contains the message."""
         ready_file, log = self.folder / f"{name}.json", self.folder / f"{name}.log"
-        with open(ready_file, "w") as stdout:
-            process = self.start(command, log, env, stdout, signal.SIGTERM)
-        wait_until(f"{name} is ready", lambda: process.poll() is not None or "\n" in ready_file.read_text(), 180)
-        expect(process.poll() is None, f"{name} ended at its start: {log.read_text()}")
-        return process, json.loads(ready_file.read_text()), ready_file
+        process, ready = launcher.start_frontdesk(command, ENVIRONMENT | (env or {}), log, FRONTDESK, start_new_session=True)
+        self.callback(launcher.stop_frontdesk, process)
+        ready_file.write_text(json.dumps(ready))
+        return process, ready, ready_file
 
 
 class Deployment:
@@ -154,15 +155,10 @@ class Deployment:
         return [push["event"] for push in json.loads(http_get(url, token))["events"]]
 
 
-def account_options(extra_agents):
-    return ["--output", "json", "--extra-agents", str(extra_agents)]
-
-
 class OneProcess(Deployment):
     def __init__(self, stage, name="server", env=None, agents=USUAL_EXTRA_AGENTS):
         self.data = stage.folder / name
-        command = [FRONTDESK, "dev", "--empty", "--data", self.data, "--listen", "127.0.0.1:0"]
-        command += account_options(agents)
+        command = ["dev", "--empty", "--data", self.data, "--listen", "127.0.0.1:0", "--extra-agents", agents]
         process, self.ready, self.accounts_file = stage.start_until_ready(command, name, env)
         self.targets = [self.ready["listen"]]
         log = stage.folder / f"{name}.log"
@@ -174,9 +170,9 @@ class Cluster(Deployment):
 
     def __init__(self, stage, name="cluster", gateways=2, owners=1, agents=USUAL_EXTRA_AGENTS):
         self.stage, self.data = stage, stage.folder / name
-        command = [FRONTDESK, "cluster", "up", "--data", self.data, "--base-port", 0, "--restart-delay-ms", NEVER_MS]
+        command = ["cluster", "up", "--data", self.data, "--base-port", 0, "--restart-delay-ms", NEVER_MS]
         command += ["--gateways", gateways, "--sessions", owners, "--queueing", owners, "--routing", owners]
-        command += ["--desks", owners, *account_options(agents)]
+        command += ["--desks", owners, "--extra-agents", agents]
         _, self.ready, self.accounts_file = stage.start_until_ready(command, name)
         self.targets, self.settings_file = self.ready["gateways"], Path(self.ready["settings"])
         self.processes = {entry["name"]: entry for entry in json.loads((self.data / "processes.json").read_text())}

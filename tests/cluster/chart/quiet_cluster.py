@@ -3,12 +3,12 @@
 import contextlib
 import json
 import os
-import subprocess
 import tempfile
 import urllib.request
 from pathlib import Path
 
 import chart
+from launcher import run_frontdesk
 
 SIZES = ["--sessions=1", "--gateways=1", "--queueing=1", "--routing=1"]
 
@@ -17,15 +17,10 @@ SIZES = ["--sessions=1", "--gateways=1", "--queueing=1", "--routing=1"]
 def start_cluster():
     """Yields its folder."""
     with tempfile.TemporaryDirectory() as folder:
-        command = [os.environ["FRONTDESK_BIN"], "cluster", "up", "--base-port=0", "--output=json", "--data", folder, *SIZES]
-        with subprocess.Popen(command, env={"PATH": os.environ["PATH"]}, stdout=subprocess.PIPE) as process:
-            try:
-                announcement = process.stdout.readline()
-                assert announcement, "the cluster ended before it was ready"
-                sign_in(json.loads(announcement))
-                yield Path(folder)
-            finally:
-                process.terminate()
+        command = ["cluster", "up", "--base-port=0", "--data", folder, *SIZES]
+        with run_frontdesk(command, {"PATH": os.environ["PATH"]}) as ready:
+            sign_in(ready)
+            yield Path(folder)
 
 
 def sign_in(cluster):

@@ -9,6 +9,7 @@ import tomllib
 import pytest
 
 import chart
+from launcher import run_frontdesk
 from test_network import egress_policies_of_component, is_ingress_allowed
 
 CASES = chart.shape_cases()
@@ -169,13 +170,9 @@ def test_server_starts_with_the_settings_of_the_single_pod(tmp_path):
     text = pod["metadata"]["annotations"]["frontdesk/settings"].replace('"/data/', f'"{tmp_path}/').replace('"/keys/', f'"{tmp_path}/')
     (tmp_path / "pod.toml").write_text(re.sub(r"0\.0\.0\.0:\d+", "127.0.0.1:0", text))
     (tmp_path / "keys").write_text(f'[{{kid="first",secret="{"A" * 44}"}}]')
-    command = [os.environ["FRONTDESK_BIN"], *pod["spec"]["containers"][0]["args"], "--output=json"]
 
-    with subprocess.Popen(command, env={"FRONTDESK_CONFIG": f"{tmp_path}/pod.toml"}, stdout=subprocess.PIPE, text=True) as server:
-        ready = next((line for line in server.stdout if '"ready"' in line), "{}")
-        server.terminate()
-
-    assert json.loads(ready).get("url") == "http://localhost:8080"
+    with run_frontdesk(pod["spec"]["containers"][0]["args"], {"FRONTDESK_CONFIG": f"{tmp_path}/pod.toml"}) as ready:
+        assert ready["url"] == "http://localhost:8080"
 
 
 @pytest.mark.parametrize(("context", "load"), [

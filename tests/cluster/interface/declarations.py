@@ -1,16 +1,14 @@
 """Derives a version's interface from the declarations in its binaries and in its source files."""
 
 import json
-import os
 import re
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
 from interface import new_interface
+from launcher import ENVIRONMENT
 
-# The binary would read other variables named FRONTDESK_… as settings.
-ENVIRONMENT = {name: text for name, text in os.environ.items() if not name.startswith("FRONTDESK_")}
 TEST_FILE = re.compile(r"\.test\.|tests\.rs$")
 # An item of a list under `Options:` or `Arguments:` in clap's help, up to the next item.
 HELP_ITEM = re.compile(r"^ {2,6}(-\w|--[\w-]+|[<\[][A-Z_|:]+[>\]])(.*(?:\n(?: {7,}.*)?)*)", re.M)

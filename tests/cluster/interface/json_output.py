@@ -14,7 +14,8 @@ import tomllib
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from declarations import ENVIRONMENT, add_schema, read_output
+from declarations import add_schema, read_output
+from launcher import FAST_ENVIRONMENT, run_frontdesk
 
 from frontdesk import Agent, Visitor
 
@@ -25,9 +26,7 @@ LIKE_RAFT_TRANSFER = {"ctl raft add", "ctl raft promote", "ctl raft remove"}
 # Only a command that keeps failing reaches this limit.
 PATIENCE_SECONDS = 120
 SETTINGS = {
-    "FRONTDESK_GATEWAY__UNLIMITED_NETWORKS": '["127.0.0.1"]',
     "FRONTDESK_GATEWAY__OVERLOAD_DELAY_MS": "0",
-    "FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB": "64",
     "FRONTDESK_COURIER__PUBLIC_URL": "https://desk.example",
     "FRONTDESK_COURIER__PRIVATE_ENDPOINTS": (
         '[{host="127.0.0.1",port=0,purposes=["channels","webhooks","imports"]}]'
@@ -76,7 +75,7 @@ class Commands:
         self.binary = build.binary
         self.folder = folder
         self.fields = fields
-        self.environment = ENVIRONMENT | SETTINGS
+        self.environment = FAST_ENVIRONMENT | SETTINGS
         self.ctl_options = []
 
     def write(self, name, document):
@@ -111,15 +110,10 @@ class Commands:
 
     @contextmanager
     def serve(self, name, *arguments):
-        command = [self.binary, *name.split(), *arguments, "--output", "json"]
-        options = {"cwd": self.folder, "env": self.environment, "stdout": subprocess.PIPE}
-        with subprocess.Popen(command, **options) as server:
-            try:
-                announcement = json.loads(server.stdout.readline())
-                self.fields[name] |= list_fields(announcement, 2)
-                yield announcement
-            finally:
-                server.terminate()
+        command = [*name.split(), *arguments]
+        with run_frontdesk(command, self.environment, binary=self.binary, cwd=self.folder) as ready:
+            self.fields[name] |= list_fields(ready, 2)
+            yield ready
 
     def sign_in_at(self, announcement):
         [account] = [one for one in announcement["agents"] if one["role"] == "administrator"]

@@ -17,7 +17,8 @@ from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
 import pytest
-from servers import BINARY, ENVIRONMENT, Frontdesk
+from launcher import BINARY, ENVIRONMENT
+from servers import Frontdesk
 from websockets.sync.client import connect
 
 Json = dict[str, Any]

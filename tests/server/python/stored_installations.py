@@ -19,7 +19,7 @@ from http.client import HTTPConnection
 from pathlib import Path
 from types import MappingProxyType
 
-from servers import BINARY, ENVIRONMENT
+from launcher import BINARY, ENVIRONMENT
 from stored_answers import ADMINISTRATOR, PASSWORD, Caller
 from stored_rows import read_postgres_tables, read_sqlite_tables
 

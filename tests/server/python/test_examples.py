@@ -5,13 +5,8 @@ import re
 import sys
 import textwrap
 
-from servers import (
-    BINARY,
-    REPOSITORY,
-    read_texts_until,
-    run_program,
-    wait_for_event,
-)
+from launcher import BINARY
+from servers import REPOSITORY, read_texts_until, run_program, wait_for_event
 
 from frontdesk import FolderStorage, Visitor
 

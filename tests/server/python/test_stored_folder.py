@@ -11,7 +11,8 @@ from contextlib import ExitStack, closing
 from functools import partial
 
 import pytest
-from servers import BINARY, ENVIRONMENT, REPOSITORY, Frontdesk
+from launcher import BINARY, ENVIRONMENT
+from servers import REPOSITORY, Frontdesk
 from stored_answers import ADMINISTRATOR, Caller, ask, describe_differences, find_changed_answers
 from stored_installations import (
     Cluster,

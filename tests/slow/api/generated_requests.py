@@ -3,7 +3,6 @@
 import itertools
 import json
 import os
-import subprocess
 import sys
 import tempfile
 import time
@@ -12,11 +11,9 @@ from pathlib import Path
 
 import requests
 import schemathesis
+from launcher import BINARY, ENVIRONMENT, run_frontdesk
 from schemathesis.cli import schemathesis as schemathesis_command
 
-BINARY = os.environ["FRONTDESK_BIN"]
-# The binary would read other variables named FRONTDESK_… as settings.
-ENVIRONMENT = {name: text for name, text in os.environ.items() if not name.startswith("FRONTDESK_")}
 # With limits, most answers would be 429.
 ENVIRONMENT["FRONTDESK_GATEWAY__UNLIMITED_NETWORKS"] = '["127.0.0.1"]'
 ENVIRONMENT["FRONTDESK_LOG__LEVEL"] = "warn,openraft=error"
@@ -95,12 +92,9 @@ def translate_argument(argument):
 
 arguments = [translate_argument(argument) for argument in sys.argv[1:]]
 with tempfile.TemporaryDirectory() as folder:
+    binary = Path(BINARY).resolve()
     # schemathesis writes its caches into the current folder.
-    command = [Path(BINARY).resolve(), "dev", "--empty", "--data", "data", "--listen", "127.0.0.1:0"]
     os.chdir(folder)
-    command += ["--output", "json"]
-    with subprocess.Popen(command, env=ENVIRONMENT, stdout=subprocess.PIPE) as server:
-        try:
-            send_generated_requests(json.loads(server.stdout.readline()), arguments)
-        finally:
-            server.kill()
+    command = ["dev", "--empty", "--data", "data", "--listen", "127.0.0.1:0"]
+    with run_frontdesk(command, ENVIRONMENT, binary=binary) as ready:
+        send_generated_requests(ready, arguments)

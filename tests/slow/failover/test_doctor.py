@@ -139,7 +139,7 @@ def test_busy_pooler_in_transaction_mode(stage, cluster, primary):
 
 def test_wrong_settings_of_one_machine(stage):
     data = ["--data", stage.folder / "one-machine"]
-    serve = [FRONTDESK, "serve", *data, "--behind-proxy", "--output", "json"]
+    serve = ["serve", *data, "--behind-proxy"]
     usual = to_variables({"serve.domain": "chat.example", "gateway.listen": "127.0.0.1:0"})
     wrong_settings = {
         "gateway.token_keys_file": "/missing",
@@ -162,4 +162,4 @@ def test_wrong_settings_of_one_machine(stage):
 
     server.send_signal(signal.SIGTERM)
     server.wait()
-    expect_each_fails(*serve)
+    expect_each_fails(FRONTDESK, *serve, "--output", "json")

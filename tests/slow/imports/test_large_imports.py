@@ -16,7 +16,8 @@ from import_support import (
     write_sheet,
     write_workbook,
 )
-from servers import BINARY, ENVIRONMENT, Frontdesk
+from launcher import BINARY, ENVIRONMENT
+from servers import Frontdesk
 
 AT = "2025-03-01T09:00:00Z"
 MEMORY_CAP_BYTES = 1024**3

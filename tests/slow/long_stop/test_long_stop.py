@@ -10,11 +10,12 @@ import json
 import os
 import re
 import signal
-from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from contextlib import AsyncExitStack, asynccontextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from servers import BINARY, ENVIRONMENT, CuttingProxy, read_texts_until, wait_for_event
+from launcher import ENVIRONMENT, start_frontdesk, stop_frontdesk
+from servers import CuttingProxy, read_texts_until, wait_for_event
 
 from frontdesk import Agent, Visitor
 from frontdesk.schema import AgentStatus
@@ -41,28 +42,20 @@ SCENES = {
 }
 
 
-async def start_frontdesk(stack, *arguments):
+async def start_for_scene(stack, *arguments):
     """Returns the process and its ready message."""
-    process = await asyncio.create_subprocess_exec(
-        *[BINARY, *arguments, "--extra-agents", "1", "--output", "json"],
-        env=ENVIRONMENT | {"FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB": "64"},
-        stdout=asyncio.subprocess.PIPE,
-    )
-
-    async def end_process():
-        with suppress(ProcessLookupError):
-            process.send_signal(signal.SIGCONT)
-            process.terminate()
-        await process.wait()
-
-    stack.push_async_callback(end_process)
-    return process, json.loads(await process.stdout.readline())
+    command = [*arguments, "--extra-agents", "1"]
+    environment = ENVIRONMENT | {"FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB": "64"}
+    process, ready = await asyncio.to_thread(start_frontdesk, command, environment)
+    stack.push_async_callback(asyncio.to_thread, stop_frontdesk, process)
+    stack.callback(process.send_signal, signal.SIGCONT)
+    return process, ready
 
 
 async def start_one_machine(stack, folder, stop_signal):
     """Returns the address, the ready message, and the outage as a context."""
     command = ["dev", "--empty", "--data", f"{folder}/data", "--listen"]
-    process, ready = await start_frontdesk(stack, *command, "127.0.0.1:0")
+    process, ready = await start_for_scene(stack, *command, "127.0.0.1:0")
 
     @asynccontextmanager
     async def outage():
@@ -71,7 +64,8 @@ async def start_one_machine(stack, folder, stop_signal):
         if stop_signal == signal.SIGSTOP:
             process.send_signal(signal.SIGCONT)
         else:
-            await start_frontdesk(stack, *command, ready["listen"].removeprefix("http://"))
+            await asyncio.to_thread(process.wait)
+            await start_for_scene(stack, *command, ready["listen"].removeprefix("http://"))
 
     return ready["listen"], ready, outage()
 
@@ -84,7 +78,7 @@ def read_process_ids(folder, kinds):
 async def start_cluster(stack, folder, shape, stop_signal, kinds):
     """Like `start_one_machine`. `cluster up` itself starts the ended processes again."""
     options = ["--base-port", "0", "--restart-delay-ms", str(STOP_SECONDS * 1_000)]
-    _, ready = await start_frontdesk(stack, "cluster", "up", "--data", folder, *options, *shape)
+    _, ready = await start_for_scene(stack, "cluster", "up", "--data", folder, *options, *shape)
     pids = read_process_ids(folder, kinds)
     assert pids
 

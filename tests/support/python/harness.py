@@ -2,7 +2,6 @@
 
 import json
 import os
-import subprocess
 import time
 from base64 import b64decode
 from contextlib import contextmanager
@@ -10,16 +9,14 @@ from functools import cached_property
 from urllib.parse import quote
 
 from fake_platform import SECRET_MARK, Incoming, Request, next_number, send_request
+from launcher import FAST_ENVIRONMENT, start_frontdesk, stop_frontdesk
 
 PICTURE = b64decode(
     "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGNgAAAAAgABSK+kcQAAAABJRU5ErkJggg=="
 )
 MAX_UPLOAD_BYTES = 200_000
 MAX_FILE_BYTES = 300_000
-# The binary would read other variables named FRONTDESK_… as settings.
-ENVIRONMENT = {name: text for name, text in os.environ.items() if "FRONTDESK_" not in name} | {
-    "FRONTDESK_GATEWAY__UNLIMITED_NETWORKS": '["127.0.0.1"]',
-    "FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB": "64",
+ENVIRONMENT = FAST_ENVIRONMENT | {
     "FRONTDESK_GATEWAY__ATTACHMENT_MAX_BYTES": str(MAX_UPLOAD_BYTES),
     "FRONTDESK_COURIER__CHANNEL_FILE_MAX_BYTES": str(MAX_FILE_BYTES),
     "FRONTDESK_COURIER__PRIVATE_ENDPOINTS": (
@@ -52,15 +49,10 @@ class Frontdesk:
         self.environment = ENVIRONMENT | {f"FRONTDESK_{name}": settings[name] for name in settings}
 
     def __enter__(self):
-        options = ["--data", self.folder / "data", "--output", "json"]
+        options = ["--data", self.folder / "data"]
         options += ["--listen", self.url.removeprefix("http://")] if "dev" in self.command else []
-        command = [os.environ["FRONTDESK_BIN"], *self.command, *options]
-        with open(self.log, "ab") as log:
-            streams = {"stdout": subprocess.PIPE, "stderr": log}
-            self.process = subprocess.Popen(command, env=self.environment, **streams)
-        line = self.process.stdout.readline()
-        assert line, self.log.read_text()
-        self.ready = ready = json.loads(line)
+        self.process, ready = start_frontdesk([*self.command, *options], self.environment, self.log)
+        self.ready = ready
         self.url = ready.get("listen") or ready["gateways"][0]
         if not self.token:
             account = next(one for one in ready["agents"] if one["role"] == "administrator")
@@ -70,8 +62,7 @@ class Frontdesk:
         return self
 
     def __exit__(self, *_):
-        self.process.terminate()
-        self.process.communicate()
+        stop_frontdesk(self.process)
 
     def restart(self):
         self.process.kill()

@@ -13,7 +13,8 @@ from typing import Any
 from urllib.request import Request, urlopen
 from xml.sax.saxutils import escape
 
-from servers import BINARY, ENVIRONMENT, Frontdesk
+from launcher import BINARY, ENVIRONMENT
+from servers import Frontdesk
 
 Json = dict[str, Any]
 Rows = Sequence[Sequence[str | float]]

@@ -1,19 +1,17 @@
 """Starts the real server, programs that talk to it, and a proxy that cuts connections."""
 
 import asyncio
-import json
 import os
 import signal
 import subprocess
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 
+from launcher import BINARY, ENVIRONMENT, FAST_ENVIRONMENT, start_frontdesk
+
 from frontdesk import Agent, Visitor
 
 REPOSITORY = Path(__file__).parents[3]
-BINARY = os.environ["FRONTDESK_BIN"]
-# The binary would read other variables named FRONTDESK_… as settings.
-ENVIRONMENT = {name: text for name, text in os.environ.items() if not name.startswith("FRONTDESK_")}
 
 
 class Frontdesk:
@@ -32,16 +30,9 @@ class Frontdesk:
     def start(self, has_sample_week=False, **variables):
         """Starts on a free port. After `kill`, it starts on the same port with the same data."""
         listen = self.url.removeprefix("http://")
-        options = ["--data", self.folder / "data", "--listen", listen, "--output", "json"]
-        self.process = subprocess.Popen(
-            [BINARY, "dev", *options, *([] if has_sample_week else ["--empty"])],
-            env=ENVIRONMENT
-            | {"FRONTDESK_GATEWAY__UNLIMITED_NETWORKS": '["127.0.0.1"]'}
-            | {"FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB": "64"}
-            | variables,
-            stdout=subprocess.PIPE,
-        )
-        ready = json.loads(self.process.stdout.readline())
+        command = ["dev", "--data", self.folder / "data", "--listen", listen]
+        command += [] if has_sample_week else ["--empty"]
+        self.process, ready = start_frontdesk(command, FAST_ENVIRONMENT | variables)
         self.url, self.site_key = ready["listen"], ready["siteKey"]
         self.passwords = self.passwords or {a["role"]: a["password"] for a in ready["agents"]}
 

@@ -6,7 +6,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from threading import Thread
 
 import pytest
-from servers import BINARY, ENVIRONMENT
+from launcher import BINARY, ENVIRONMENT
 
 
 class RecordingProxy(BaseHTTPRequestHandler):

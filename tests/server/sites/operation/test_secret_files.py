@@ -3,7 +3,8 @@
 import subprocess
 
 import pytest
-from servers import BINARY, ENVIRONMENT, Frontdesk
+from launcher import BINARY, ENVIRONMENT
+from servers import Frontdesk
 
 FORMS = {"mark": "utf-8-sig", "powershell": "utf-16"}
 
