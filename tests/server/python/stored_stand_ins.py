@@ -2,17 +2,15 @@
 
 import json
 import socketserver
-import threading
 import time
 from datetime import UTC, datetime
-from email import message_from_bytes
-from email.policy import default
 from hashlib import sha256
 
 import jwt
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from fake_platform import Platform, Response
 from jwt.algorithms import OKPAlgorithm
+from watched_desk import LineServer, SmtpHandler
 
 CANCEL_TOOL = {
     "name": "cancel_order",
@@ -95,34 +93,6 @@ class WebServices(Platform):
             conversation = {"id": 7, "status": "resolved", "meta": {"sender": {"id": 1}}}
             return Response({"data": {"meta": {"all_count": 1}, "payload": [conversation]}})
         return Response([] if name in ("agents", "canned_responses") else {"payload": []})
-
-
-class LineServer(socketserver.ThreadingTCPServer):
-    daemon_threads = True
-
-    def __init__(self, handler, emails):
-        super().__init__(("127.0.0.1", 0), handler)
-        self.emails = emails
-        self.address = f"127.0.0.1:{self.server_address[1]}"
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def handle_error(self, *_):
-        """A stopped server cuts its connections."""
-
-
-class SmtpHandler(socketserver.StreamRequestHandler):
-    def handle(self):
-        self.wfile.write(b"220 sample\r\n")
-        for line in self.rfile:
-            if line.startswith(b"DATA"):
-                self.wfile.write(b"354 go on\r\n")
-                text = b""
-                for line in self.rfile:
-                    if line == b".\r\n":
-                        break
-                    text += line.removeprefix(b".")
-                self.server.emails.append(message_from_bytes(text, policy=default))
-            self.wfile.write(b"221 bye\r\n" if line.startswith(b"QUIT") else b"250 ok\r\n")
 
 
 class ImapHandler(socketserver.StreamRequestHandler):

@@ -28,29 +28,36 @@ Json = dict[str, Any]
 SUPPORT = "support@shop.example"
 
 
+class LineServer(socketserver.ThreadingTCPServer):
+    daemon_threads = True
+
+    def __init__(self, handler, emails):
+        super().__init__(("127.0.0.1", 0), handler)
+        self.emails = emails
+        self.address = f"127.0.0.1:{self.server_address[1]}"
+        threading.Thread(target=self.serve_forever, args=[0.1], daemon=True).start()
+
+    def close(self):
+        self.shutdown()
+        self.server_close()
+
+    def handle_error(self, *_):
+        """A stopped server cuts its connections."""
+
+
 class SmtpHandler(socketserver.StreamRequestHandler):
-    def handle(self) -> None:
-        self.wfile.write(b"220 sink\r\n")
+    def handle(self):
+        self.wfile.write(b"220 sample\r\n")
         for line in self.rfile:
             if line.startswith(b"DATA"):
                 self.wfile.write(b"354 go on\r\n")
-                lines = iter(self.rfile.readline, b".\r\n")
-                source = b"".join(line.removeprefix(b".") for line in lines)
-                self.server.emails.append(message_from_bytes(source, policy=default))
+                text = b""
+                for line in self.rfile:
+                    if line == b".\r\n":
+                        break
+                    text += line.removeprefix(b".")
+                self.server.emails.append(message_from_bytes(text, policy=default))
             self.wfile.write(b"221 bye\r\n" if line.startswith(b"QUIT") else b"250 ok\r\n")
-
-
-class MailSink(socketserver.ThreadingTCPServer):
-    daemon_threads = True
-
-    def __init__(self) -> None:
-        super().__init__(("127.0.0.1", 0), SmtpHandler)
-        self.emails: list[EmailMessage] = []
-        threading.Thread(target=self.serve_forever, args=[0.1], daemon=True).start()
-
-    def close(self) -> None:
-        self.shutdown()
-        self.server_close()
 
 
 class Receivers(Platform):
@@ -89,7 +96,7 @@ def plain_part(email: EmailMessage) -> str:
 class WatchedDesk:
     """The administrator makes all calls. The agent has a phone."""
 
-    def __init__(self, server: Frontdesk, mail: MailSink, receivers: Receivers) -> None:
+    def __init__(self, server: Frontdesk, mail: LineServer, receivers: Receivers) -> None:
         self.server, self.mail, self.receivers = server, mail, receivers
         self.site_key = server.ready["siteKey"]
         # In a queue of their own, the administrator gets no offers that would take up capacity.
@@ -239,9 +246,8 @@ def answer_pings(socket: ClientConnection) -> None:
 
 @contextmanager
 def watch_desk(folder: Path) -> Iterator[WatchedDesk]:
-    with closing(MailSink()) as mail, closing(Receivers()) as receivers:
-        smtp_url = f"smtp://127.0.0.1:{mail.server_address[1]}"
-        settings = {"COURIER__SMTP_URL": smtp_url, "COURIER__CHECK_SECS": "1"}
+    with closing(LineServer(SmtpHandler, [])) as mail, closing(Receivers()) as receivers:
+        settings = {"COURIER__SMTP_URL": f"smtp://{mail.address}", "COURIER__CHECK_SECS": "1"}
         with Frontdesk(folder, **settings) as server:
             desk = WatchedDesk(server, mail, receivers)
             # Only a person who is online can take a live chat.
