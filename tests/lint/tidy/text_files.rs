@@ -41,7 +41,7 @@ const OTHER_READERS: [(&str, &str); 23] = [
     ("services/node/src/operator_identity.rs", "the kernel's files"),
     ("services/node/src/os/", "the kernel's files"),
     ("services/node/src/single_server/acme.rs", "its own account"),
-    ("services/web/src/workspace/store/token-claims.ts", "a token"),
+    ("services/web/src/workspace/store/session/token-claims.ts", "a token"),
 ];
 
 #[test]

@@ -30,7 +30,7 @@ pub fn disk_loss_advice(risk: DiskLossRisk) -> &'static str {
 
 fn find_page_text(key: &str) -> &'static str {
     static PAGE_TEXTS: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
-        let json = include_str!("../../../web/src/workspace/settings/health/texts/en.json");
+        let json = include_str!("../../../web/src/workspace/settings/team/health/texts/en.json");
         serde_json::from_str(json).unwrap_or_default()
     });
     PAGE_TEXTS.get(key).map_or("", String::as_str)

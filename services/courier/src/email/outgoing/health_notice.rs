@@ -11,11 +11,11 @@ use std::collections::BTreeMap;
 /// Emails have more languages than the workspace, which shows English for the others.
 fn load_page_texts(language: &str) -> BTreeMap<String, String> {
     let json = match language {
-        "de" => include_str!("../../../../web/src/workspace/settings/health/texts/de.json"),
-        "es" => include_str!("../../../../web/src/workspace/settings/health/texts/es.json"),
-        "fr" => include_str!("../../../../web/src/workspace/settings/health/texts/fr.json"),
-        "zh" => include_str!("../../../../web/src/workspace/settings/health/texts/zh.json"),
-        _ => include_str!("../../../../web/src/workspace/settings/health/texts/en.json"),
+        "de" => include_str!("../../../../web/src/workspace/settings/team/health/texts/de.json"),
+        "es" => include_str!("../../../../web/src/workspace/settings/team/health/texts/es.json"),
+        "fr" => include_str!("../../../../web/src/workspace/settings/team/health/texts/fr.json"),
+        "zh" => include_str!("../../../../web/src/workspace/settings/team/health/texts/zh.json"),
+        _ => include_str!("../../../../web/src/workspace/settings/team/health/texts/en.json"),
     };
     serde_json::from_str(json).unwrap_or_default()
 }

@@ -35,7 +35,7 @@
 //! A workspace gets the first 500 unresolved rows of a list as pushes, and a hidden tab gets only
 //! alerts. It loads other pages itself while they are on the screen. It also corrects the rows with
 //! the events of the conversations that it follows, so an agent's own action shows at once
-//! (`services/web/src/workspace/inbox/current-rows.ts`).
+//! (`services/web/src/workspace/conversations/inbox/current-rows.ts`).
 
 mod deliveries;
 #[cfg(test)]

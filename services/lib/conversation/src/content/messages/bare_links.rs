@@ -1,4 +1,4 @@
-//! Makes links of the web addresses in a text. `services/web/src/ui/link-finder.ts` does the same
+//! Makes links of the web addresses in a text. `services/web/src/ui/text/link-finder.ts` does the same
 //! in the pages, and both are tested with `bare_links.json`.
 
 use crate::content::text::is_unspaced;

@@ -1,5 +1,5 @@
 //! Escapes the signs that belong to a figure, a path or an address, which Markdown would take for
-//! formatting. `services/web/src/ui/literal-signs.ts` has the same rules and the same test cases.
+//! formatting. `services/web/src/ui/text/literal-signs.ts` has the same rules and the same test cases.
 
 /// Our guess about what is code may be wrong, and code shows a backslash. So ours begins with a
 /// character that Unicode reserves for programs, by which it can be told from a typed one.

@@ -1,5 +1,5 @@
 //! Shows the Markdown of staff, bots and rules as HTML and as plain text. A customer's text must
-//! never get here. `services/web/src/ui/markdown-text.tsx` shows the same subset.
+//! never get here. `services/web/src/ui/text/markdown-text.tsx` shows the same subset.
 //!
 //! The subset has emphasis, code, links, lists and quotes. A sign disappears only if it makes one
 //! of these, or if it is a backslash that escapes another sign. All else shows as it was typed.

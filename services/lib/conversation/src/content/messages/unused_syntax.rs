@@ -4,7 +4,7 @@
 //!
 //! A backslash would do that too, but it would show inside code. So we put a guard beside each such
 //! sign, which is a character that no text has, and remove it from everything that the parser
-//! returns. `services/web/src/ui/literal-signs.ts` has the same rules and the same test cases.
+//! returns. `services/web/src/ui/text/literal-signs.ts` has the same rules and the same test cases.
 
 /// Unicode reserves this code point for use inside programs.
 pub(super) const GUARD: char = '\u{fdd0}';
