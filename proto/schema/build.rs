@@ -32,6 +32,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let out = PathBuf::from(env::var("OUT_DIR")?);
     fs::write(out.join("frontdesk.bin"), encode_schema(&compiler)?)?;
     fs::write(out.join("requests.rs"), generate_request_traits(&compiler.descriptor_pool()))?;
+    fs::write(out.join("json_schemas.rs"), generate_json_schemas(&compiler.descriptor_pool()))?;
 
     let mut messages = descriptors.file.iter().flat_map(|file| &file.message_type);
     let event = messages.find(|message| message.name() == "Event").ok_or("no message Event")?;
@@ -96,6 +97,27 @@ fn find_field<'a>(message: &'a mut Value, name: &str) -> Option<&'a mut Value> {
 fn has_comment(location: &Value) -> bool {
     let mut set_fields = location.as_message().into_iter().flat_map(DynamicMessage::fields);
     set_fields.any(|(field, _)| field.name().ends_with("_comments"))
+}
+
+/// The JSON Schema of a message or an enum is only its name, because the Protobuf schema has the rest.
+fn generate_json_schemas(pool: &DescriptorPool) -> String {
+    let mut code = String::new();
+    for file in pool.files().filter(|file| file.package_name() == "frontdesk.v1") {
+        let messages = file.messages().map(|message| message.name().to_owned());
+        for name in messages.chain(file.enums().map(|values| values.name().to_owned())) {
+            code += &format!(
+                r#"impl schemars::JsonSchema for {name} {{
+                    #[inline]
+                    fn schema_name() -> std::borrow::Cow<'static, str> {{ "v1.{name}".into() }}
+                    #[inline]
+                    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {{
+                        schemars::json_schema!({{ "x-protobuf": "frontdesk.v1.{name}" }})
+                    }}
+                }}"#
+            );
+        }
+    }
+    code
 }
 
 /// Generates the names of the event types, so that a new event needs no second list.

@@ -3,7 +3,6 @@
 #
 #   pictures      the pictures of the README and the handbook, and the app's icons
 #   samples       what a version stores, with ARGS=VERSION (tests/stored/README.md)
-#   json-calls    the schema of the JSON between processes, after a compatible change
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -23,7 +22,6 @@ case $1 in
     prepare databases s3 python-client messengers xz
     tests/stored/record.sh "${2:?name the version: make record WHAT=samples ARGS=0.2}"
     ;;
-  json-calls) RECORD_JSON_CALLS=1 cargo test --locked -q --test tidy json_calls ;;
   *)
     sed -nE '2,/^set/s/^# ?//p' "$0"
     [ "$1" = --help ] || exit 2

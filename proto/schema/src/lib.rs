@@ -17,6 +17,8 @@ pub mod v1 {
     include!(concat!(env!("OUT_DIR"), "/frontdesk.v1.serde.rs"));
     include!(concat!(env!("OUT_DIR"), "/event_types.rs"));
     include!(concat!(env!("OUT_DIR"), "/requests.rs"));
+    #[cfg(feature = "schemars")]
+    include!(concat!(env!("OUT_DIR"), "/json_schemas.rs"));
 }
 
 /// The header in which each request of a load test shows its pass.

@@ -7,6 +7,7 @@ use frontdesk_desk_core::assistant::{ModelTurn, is_model_step};
 use frontdesk_desk_core::models::{ChatPrompt, ModelEndpoint};
 use frontdesk_desk_fakes::FakeDesk;
 use frontdesk_desk_rpc::assistant::Assistant as _;
+use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_fakes::demo_site;
 use frontdesk_runtime::outbound::{OutboundClient, PrivateEndpoint};
 use std::sync::Arc;
@@ -23,7 +24,7 @@ fn start_assistant() -> AssistantService {
     let english = shop_examples().chunks(4).flat_map(|texts| texts[..2].to_vec()).collect();
     desk.passages.lock().public = english;
     let client = OutboundClient::new(PrivateEndpoint::all_of_this_machine(), None).unwrap();
-    AssistantService::new(Arc::new(desk), client)
+    AssistantService::new(<dyn Desk>::from_stand_in(Arc::new(desk)), client)
 }
 
 #[tokio::test]

@@ -28,7 +28,7 @@ use tempfile::TempDir;
 struct NoOptOuts;
 
 #[async_impl]
-impl OptOuts for NoOptOuts {
+impl frontdesk_desk_rpc::opt_outs::stand_in::OptOuts for NoOptOuts {
     async fn find_opt_outs(
         &self,
         _: &SiteId,
@@ -68,7 +68,10 @@ impl TestApi {
             courier_tables: &[],
         };
         let connected = ConnectedDesk::new(deps);
-        let courier = CourierCalls { opt_outs: Arc::new(NoOptOuts), ..CourierCalls::absent() };
+        let courier = CourierCalls {
+            opt_outs: <dyn OptOuts>::from_stand_in(Arc::new(NoOptOuts)),
+            ..CourierCalls::absent()
+        };
         let api = connected.start(courier.clone(), Arc::new(AbsentAssistant), &supervisor);
         // The tests decide when a job's work runs.
         supervisor.stop().await;

@@ -45,7 +45,10 @@ pub struct Peers {
 }
 
 impl Peers {
-    pub fn set_whole_desk(&mut self, desk: Arc<impl Desk + DeskApi + Statistics + VisitorData>) {
+    pub(crate) fn set_whole_desk(
+        &mut self,
+        desk: Arc<impl Desk + DeskApi + Statistics + VisitorData>,
+    ) {
         self.desk_api = Some(desk.clone());
         self.statistics = Some(desk.clone());
         self.visitor_data = Some(desk.clone());

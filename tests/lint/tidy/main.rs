@@ -6,7 +6,6 @@ mod audit_actions;
 mod claims;
 mod crate_dependencies;
 mod document_links;
-mod json_calls;
 mod log_event_names;
 mod module_layers;
 mod other_products;

@@ -11,8 +11,9 @@ use frontdesk_proto::v1::{
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
 
-const FIVE_QUESTIONS: &str =
-    include_str!("../../../services/web/src/workspace/settings/conversations/rules/five-questions.json");
+const FIVE_QUESTIONS: &str = include_str!(
+    "../../../services/web/src/workspace/settings/conversations/rules/five-questions.json"
+);
 
 const SURVEY_RULES: &str = "
 rules:

@@ -17,6 +17,8 @@ use frontdesk_courier::{CourierDeps, CourierSettings, RunningCourier, start_cour
 use frontdesk_desk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};
 use frontdesk_desk_fakes::FakeRoles;
 use frontdesk_desk_rpc::assistant::AbsentAssistant;
+use frontdesk_desk_rpc::desk::Desk;
+use frontdesk_desk_rpc::visitor_data::VisitorData;
 use frontdesk_desk_store::attachments::LocalAttachments;
 use frontdesk_desk_store::conformance::desk::sample_site;
 use frontdesk_desk_store::desk::DeskDatabase;
@@ -124,8 +126,8 @@ impl StreamCluster {
         CourierDeps {
             sessions: self.sessions.clone(),
             presence: fakes.presence.clone(),
-            desk: fakes.desk.clone(),
-            visitor_data: fakes.desk.clone(),
+            desk: <dyn Desk>::from_stand_in(fakes.desk.clone()),
+            visitor_data: <dyn VisitorData>::from_stand_in(fakes.desk.clone()),
             assistant: Arc::new(AbsentAssistant),
             inbox_notices: None,
             publish_to_gateways: Arc::new(|_| {}),

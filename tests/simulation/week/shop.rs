@@ -21,8 +21,9 @@ pub(crate) const TAGGED_WORD: &str = "mouldy";
 pub(crate) const SURVEY: &str = "How did we do?";
 
 const TEMPLATES: &str = include_str!("templates.yaml");
-const QUICK_REPLIES: &str =
-    include_str!("../../../services/web/src/workspace/settings/conversations/rules/five-questions.json");
+const QUICK_REPLIES: &str = include_str!(
+    "../../../services/web/src/workspace/settings/conversations/rules/five-questions.json"
+);
 /// A point on the curve P-256, from RFC 8291.
 const DEVICE_KEY: &str =
     "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4";

@@ -9,6 +9,7 @@ use frontdesk_desk_core::assistant::{
 };
 use frontdesk_desk_fakes::FakeDesk;
 use frontdesk_desk_rpc::assistant::Assistant as _;
+use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_fakes::demo_site;
 use frontdesk_runtime::outbound::OutboundClient;
 use std::sync::Arc;
@@ -51,8 +52,12 @@ impl BenchSite {
 
         let client = OutboundClient::new(Vec::new(), None).expect("a client");
         let assistant = match model {
-            Some(model) => AssistantService::with_built_in_model(desk, client, model.clone()),
-            None => AssistantService::new(desk, client),
+            Some(model) => AssistantService::with_built_in_model(
+                <dyn Desk>::from_stand_in(desk),
+                client,
+                model.clone(),
+            ),
+            None => AssistantService::new(<dyn Desk>::from_stand_in(desk), client),
         };
         assistant.embed_articles(&demo_site()).await;
 

@@ -10,6 +10,7 @@ use axum::response::Redirect;
 use axum::routing::get;
 use frontdesk_desk_core::models::ModelEndpoint;
 use frontdesk_desk_fakes::FakeDesk;
+use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_embeddings::MODEL_FILES;
 use frontdesk_runtime::tasks;
 use std::fs;
@@ -68,7 +69,7 @@ fn switched_on() -> ModelSettings {
 async fn follow_site(model: &BuiltInModel, site: ModelSettings) -> Result<(), ModelSetupError> {
     let desk = FakeDesk::default();
     desk.change_config(|config| config.models = site);
-    model.load_or_free(&desk).await
+    model.load_or_free(&*<dyn Desk>::from_stand_in(Arc::new(desk))).await
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@ use frontdesk_core::ids::ArticleId;
 use frontdesk_desk_core::article_matcher::{Passage, PassageKind, SitePassages};
 use frontdesk_desk_core::models::ModelEndpoint;
 use frontdesk_desk_fakes::{FakeRoles, ScriptedModel};
+use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_fakes::demo_site;
 use frontdesk_runtime::clock::SystemClock;
 use frontdesk_runtime::outbound::{OutboundClient, PrivateEndpoint};
@@ -20,8 +21,10 @@ impl MatchedShop {
     async fn start() -> Self {
         let roles = FakeRoles::new(Arc::new(SystemClock));
         let client = OutboundClient::new(PrivateEndpoint::all_of_this_machine(), None).unwrap();
-        let matchers =
-            SiteArticleMatchers::new(roles.desk.clone(), Models::new(roles.desk.clone(), client));
+        let matchers = SiteArticleMatchers::new(
+            <dyn Desk>::from_stand_in(roles.desk.clone()),
+            Models::new(<dyn Desk>::from_stand_in(roles.desk.clone()), client),
+        );
         let shop =
             Self { roles, endpoint: ScriptedModel::start().await, matchers: matchers.into() };
         shop.change_examples(|examples| *examples = shop_examples());

@@ -73,7 +73,7 @@ mod tests {
     struct PairMatcher;
 
     #[async_trait::async_trait]
-    impl Assistant for PairMatcher {
+    impl frontdesk_desk_rpc::assistant::stand_in::Assistant for PairMatcher {
         async fn match_with_threshold(
             &self,
             _: &SiteId,
@@ -90,7 +90,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn concurrent_questions_share_a_call_and_get_their_own_matches() {
-        let matching = SharedMatching::new(Arc::new(PairMatcher));
+        let matching = SharedMatching::new(<dyn Assistant>::from_stand_in(Arc::new(PairMatcher)));
         let site = SiteConfig::default();
 
         let (known, unknown) = tokio::join!(

@@ -30,7 +30,7 @@ impl HasChangeFeed for DeskWithDevice {
 }
 
 #[async_trait::async_trait]
-impl Desk for DeskWithDevice {
+impl frontdesk_desk_rpc::desk::stand_in::Desk for DeskWithDevice {
     async fn list_push_subscriptions(
         &self,
         _: &SiteId,
@@ -47,7 +47,7 @@ impl Desk for DeskWithDevice {
 async fn replayed_events_send_no_second_push() {
     let (mut context, roles, _folder) = build_context(TestClock::stopped_at(at_second(100)));
     let desk = Arc::new(DeskWithDevice::default());
-    context.desk = desk.clone();
+    context.desk = <dyn Desk>::from_stand_in(desk.clone());
     let chat = start_chat_that_claims_ada(&context, &roles).await;
 
     let client = context.settings.build_outbound_client().unwrap();

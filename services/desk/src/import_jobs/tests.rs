@@ -30,7 +30,7 @@ type Answer<T> = Result<Result<T, ImportSourceFailure>, ApiError>;
 struct TwoPageDesk;
 
 #[async_trait]
-impl ImportSources for TwoPageDesk {
+impl frontdesk_desk_rpc::import_sources::stand_in::ImportSources for TwoPageDesk {
     async fn authorize_at_import_source(
         &self,
         site: &SiteId,
@@ -93,7 +93,7 @@ fn login_at(url: &str) -> v1::ImportLogin {
 
 async fn run_job_due_at(api: &TestApi, now: Timestamp) -> v1::ImportJob {
     let mut deps = api.context.clone();
-    deps.courier.import_sources = Arc::new(TwoPageDesk);
+    deps.courier.import_sources = <dyn ImportSources>::from_stand_in(Arc::new(TwoPageDesk));
     let lease = deps.desk.store.claim_task_due_at(IMPORTS, now).await.unwrap();
 
     let work = run_import(deps.clone(), api.desk.import_targets.clone(), lease.clone());

@@ -73,7 +73,7 @@ frontdesk_fakes::test_stored_samples!(browser_claims: BrowserClaims);
 mod tests {
     use super::*;
     use crate::testing::{GatewayFixture, demo_site};
-    use frontdesk_desk_rpc::desk::Desk as _;
+    use frontdesk_desk_rpc::desk::stand_in::Desk as _;
     use frontdesk_fakes::test_agent_id;
 
     #[tokio::test]

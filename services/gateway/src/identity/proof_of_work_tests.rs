@@ -3,7 +3,7 @@
 use super::*;
 use crate::testing::GatewayFixture;
 use frontdesk_desk_fakes::SITE_KEY;
-use frontdesk_desk_rpc::desk::Desk as _;
+use frontdesk_desk_rpc::desk::stand_in::Desk as _;
 use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
 use frontdesk_proto::v1::{IssueVisitorChallengeRequest, IssueVisitorTokenRequest};
 use tonic::Code;

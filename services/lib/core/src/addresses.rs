@@ -57,7 +57,18 @@ use strum::{EnumString, IntoStaticStr};
 pub const EMAIL_CHANNEL: &str = "email";
 
 /// The evidence for an address. It has no order, because decisions use its `SenderCheck`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, EnumString, IntoStaticStr)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    EnumString,
+    IntoStaticStr,
+    schemars::JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum Verification {
@@ -76,7 +87,19 @@ pub enum Verification {
 /// How far a message or an address can be trusted, from the least to the most. Only `Verified`
 /// grants anything. The others are all "not verified". They differ only so that a cheaper forgery
 /// shares no record, thread, block or budget with the honest senders above it.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    schemars::JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum SenderCheck {
     /// The channel says that the sender is forged. A forger must not enter the owner's thread, or
@@ -119,7 +142,7 @@ impl SenderCheck {
 }
 
 /// An address that anybody may have typed. Replies may go there, but it grants nothing.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ClaimedAddress {
     channel: Arc<str>,
     address: Arc<str>,
@@ -162,7 +185,7 @@ impl ClaimedAddress {
 
 /// An address that belongs to its owner's record. A message from it may still be forged, so ask
 /// `sender_check` before acting for it. Deserialize it only from Frontdesk's own storage and roles.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct VerifiedAddress {
     claim: ClaimedAddress,
     verification: Verification,
@@ -205,7 +228,7 @@ impl VerifiedAddress {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum CustomerAddress {
     Claimed(ClaimedAddress),

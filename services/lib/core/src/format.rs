@@ -19,7 +19,17 @@ const NEWEST_REAL_FORMAT: u32 = DataFormat::SECOND.0;
 
 /// A version of the data format. A program reads every format up to [`DataFormat::NEWEST`].
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, derive_more::Display,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    derive_more::Display,
+    schemars::JsonSchema,
 )]
 pub struct DataFormat(pub u32);
 

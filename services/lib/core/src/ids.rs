@@ -21,7 +21,7 @@ macro_rules! uuid_ids {
     ($($(#[$doc:meta])* $name:ident = $what:literal;)*) => {$(
         $(#[$doc])*
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-        #[derive(Debug, derive_more::Display)]
+        #[derive(Debug, derive_more::Display, JsonSchema)]
         #[serde(transparent)]
         pub struct $name(Uuid);
 
@@ -166,7 +166,7 @@ pub fn slug_problem(s: &str) -> Option<&'static str> {
 /// The server derives ids too, for example so that a reply which two agents resend leaves once. A
 /// client who could take such an id first would suppress that message. So each derived id begins
 /// with `~`, and no client may choose one that does. `parse` accepts both, and is for stored ids.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(transparent)]
 pub struct ClientMsgId(Arc<str>);
 
@@ -223,7 +223,18 @@ impl<'de> Deserialize<'de> for ClientMsgId {
 
 /// Position of an event in its conversation: 1, 2, 3 …; 0 is before the first event.
 #[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Default,
+    Serialize,
+    Deserialize,
+    JsonSchema,
 )]
 #[serde(transparent)]
 pub struct Seq(u32);
@@ -256,7 +267,18 @@ impl fmt::Display for Seq {
 
 /// Generation of a shard's ownership: the Raft log index of its assignment.
 #[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Default,
+    Serialize,
+    Deserialize,
+    JsonSchema,
 )]
 #[serde(transparent)]
 pub struct Epoch(u64);

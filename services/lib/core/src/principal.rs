@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use uuid::Uuid;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum ParticipantKind {
     Visitor,
@@ -21,7 +23,7 @@ pub enum ParticipantKind {
 const ASSISTANT_ID: Uuid = Uuid::from_u128(0xa551_57a7_0000_8000_8000_0000_0000_0000);
 
 /// A participant, as events name it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Participant {
     pub kind: ParticipantKind,
     /// The id of the visitor or agent; nil for the system.
@@ -69,7 +71,9 @@ impl Participant {
 }
 
 /// The rights that a token gives. From `Agent` on, a role includes those before it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum UserRole {
     /// Sees public events of their own conversations.
@@ -125,7 +129,7 @@ impl UserRole {
 
 /// The queues in which a reader may look up conversations of others. It has no default, because a
 /// forgotten limit must not mean all queues.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ReadableQueues {
     All,
@@ -174,7 +178,7 @@ impl ReadableQueues {
 }
 
 /// An authenticated caller, with its site and rights. `access` says who enforces its limits.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Principal {
     /// Every lookup is limited to this site.
     pub site: SiteId,

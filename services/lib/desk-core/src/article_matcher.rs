@@ -29,7 +29,7 @@ const MAX_PROCEDURE_BYTES: usize = 3_000;
 /// With its title and its heading, a passage of this size fits into the text that is embedded.
 const USUAL_PASSAGE_BYTES: usize = 350;
 
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ArticleMatch {
     pub article: ArticleId,
     /// The one that would be sent. `Article::public_section` returns its text.
@@ -42,13 +42,13 @@ pub struct ArticleMatch {
 }
 
 /// The material from which a chat model answers a question. The best comes first.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct FoundSections {
     pub public: Vec<FoundSection>,
     pub procedures: Vec<Procedure>,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct FoundSection {
     pub found: ArticleMatch,
     pub title: String,
@@ -56,7 +56,7 @@ pub struct FoundSection {
 }
 
 /// An article for staff. A model may follow it, but it is no section that an answer could quote.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct Procedure(String);
 
 impl Procedure {
@@ -80,7 +80,7 @@ impl Procedure {
 }
 
 /// A text by which an article is found.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct Passage {
     /// `None` for a question that the team has sorted as "no article".
     pub article: Option<ArticleId>,
@@ -90,7 +90,7 @@ pub struct Passage {
     pub at: Timestamp,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum PassageKind {
     Section(SectionPassage),
     Example,
@@ -99,7 +99,7 @@ pub enum PassageKind {
 }
 
 /// Says where in its article a passage stands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct SectionPassage {
     pub key: SectionKey,
     pub part: SectionPart,
@@ -109,7 +109,7 @@ pub struct SectionPassage {
     pub is_in_short_article: bool,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum SectionPart {
     Title,
     Heading,
@@ -137,7 +137,7 @@ impl Passage {
 }
 
 /// The passages of a site's published articles in all languages, the most important first.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct SitePassages {
     /// Changes whenever the passages do.
     pub revision: u64,
@@ -146,10 +146,22 @@ pub struct SitePassages {
 }
 
 /// A hash of a passage and of the model that embeds it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    schemars::JsonSchema,
+)]
 pub struct VectorKey(pub i64);
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct StoredVector {
     pub key: VectorKey,
     /// The vector is deleted with it.
@@ -157,7 +169,7 @@ pub struct StoredVector {
     pub numbers: Vec<f32>,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum VectorChange {
     Add(Vec<StoredVector>),
     KeepOnly(Vec<VectorKey>),

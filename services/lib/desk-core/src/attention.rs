@@ -27,7 +27,7 @@ use std::sync::Arc;
 const MAX_BOT_ABSENCE: Millis = Millis::from_mins(1);
 
 /// An enabled account that may write to customers.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct PossibleAssignee {
     pub role: UserRole,
     /// Empty if the account serves all queues.

@@ -25,7 +25,9 @@ pub const MAX_NETWORK_ADDRESS_BYTES: usize = 200;
 pub const MAX_PAGE_ENTRIES: u32 = 100;
 
 /// An audited action. The methods of the API name further ones in the schema.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, Display)]
+#[derive(
+    Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, Display, schemars::JsonSchema,
+)]
 #[serde(transparent)]
 pub struct AuditAction(Cow<'static, str>);
 
@@ -191,7 +193,7 @@ impl FromStr for AuditAction {
 }
 
 /// The account that acted, with the time and the origin of the request.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct AuditAuthor {
     pub at: Timestamp,
     pub id: AgentId,
@@ -235,7 +237,7 @@ impl AuditAuthor {
 }
 
 /// One action, stored before it is carried out.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct AuditEntry {
     /// An entry that is added twice with the same id is stored once.
     pub id: AuditId,

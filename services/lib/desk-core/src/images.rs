@@ -52,7 +52,7 @@ impl From<ImageId> for String {
 }
 
 /// Selects a stored image. Its text is the key under which the image is stored.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Display)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Display, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ImageKey {
     /// An image that a document can name. Its content never changes.

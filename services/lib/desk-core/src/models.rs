@@ -4,7 +4,7 @@
 use frontdesk_conversation::automation::model_usage::ModelUsage;
 use serde::{Deserialize, Serialize};
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ModelSettings {
     pub chat: Option<ModelEndpoint>,
     pub embeddings: Option<ModelEndpoint>,
@@ -56,21 +56,21 @@ impl ModelSettings {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum ModelJob {
     Chat,
     Embeddings,
     Speech,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum ModelCaller {
     Staff,
     /// Everything that a visitor can cause, including the matcher's embeddings.
     Assistant,
 }
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ModelEndpoint {
     /// Such as `https://api.example.com/v1`, without a slash at the end.
     pub url: String,
@@ -79,7 +79,7 @@ pub struct ModelEndpoint {
 }
 
 /// The embedding model that runs inside Frontdesk.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct BuiltInModelStatus {
     pub name: String,
     /// The model then serves sites without their asking.
@@ -87,7 +87,7 @@ pub struct BuiltInModelStatus {
     pub state: BuiltInModelState,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum BuiltInModelState {
     Off,
     Downloading { bytes: u64, total_bytes: u64 },
@@ -97,7 +97,7 @@ pub enum BuiltInModelState {
 }
 
 /// Has no `Debug`, because the key must never be logged.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ModelAccess {
     pub url: String,
     pub model: String,
@@ -105,7 +105,7 @@ pub struct ModelAccess {
     pub api_key: String,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ChatPrompt {
     pub caller: ModelCaller,
     /// Frontdesk's own words. The texts of customers and articles belong in `input`.
@@ -126,7 +126,7 @@ impl ChatPrompt {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ChatAnswer {
     pub text: String,
     pub usage: ModelUsage,

@@ -14,7 +14,9 @@ use std::collections::BTreeSet;
 pub const NOTIFICATION_LIFETIME: Millis = Millis::from_mins(24 * 60);
 
 /// The names are stored.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, schemars::JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum NotificationKind {
     Assigned,
@@ -33,7 +35,7 @@ pub struct PlannedNotification {
 }
 
 /// Belongs to one agent and one conversation.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct NotificationState {
     pub muted: BTreeSet<NotificationKind>,
     /// The agent has seen the events up to this one, or has got an email about them.

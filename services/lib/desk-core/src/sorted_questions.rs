@@ -57,7 +57,7 @@ impl PassageId {
 }
 
 /// The answer that a question should get.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct AcceptedAnswer {
     pub article: ArticleId,
     /// The sections that contain the accepted passage, in all languages. `None` accepts any.
@@ -136,7 +136,7 @@ fn find_tested_outcome(
 }
 
 /// `AssistantAccuracy` in the schema explains the numbers. They hold for `threshold`.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct Accuracy {
     /// The weakest match that the assistant may answer outright. `None` without a proof.
     pub threshold: Option<ArticleMatch>,

@@ -12,7 +12,7 @@ const BLOCKING_VERDICT_LIFETIME: Millis = Millis::from_mins(10);
 const INCOMPLETE_SCAN_FINDINGS: [&str; 2] = ["Heuristics.Limits.Exceeded", "Heuristics.Encrypted"];
 
 /// The names are stored, and appear in the API.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum FileVerdict {
     /// No scanner has judged the file yet.

@@ -16,7 +16,7 @@ use std::ops::Range;
 const MAX_WINDOW_WARNING: Millis = Millis::from_mins(2 * 60);
 
 /// The names are stored, and select the title of a push.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum AlertKind {
     Unassigned,

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub const API_KEY_PREFIX: &str = "fdk_";
 
 /// A key that a client has sent. Nobody has checked it yet.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct SentApiKey {
     pub site: SiteId,
     pub id: ApiKeyId,
@@ -27,7 +27,7 @@ impl SentApiKey {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ApiKeyWithAccount {
     pub key: ApiKeyRecord,
     pub account: AgentAccount,

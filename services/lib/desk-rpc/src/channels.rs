@@ -22,13 +22,14 @@ pub type ChannelValues = BTreeMap<String, String>;
 pub type ChannelProblem = (String, String);
 
 /// A platform's request, unchanged, because its signature covers the bytes.
-#[derive(Clone, Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct HookRequest {
     pub is_get: bool,
     pub query: String,
     /// By their names in lower case.
     pub headers: BTreeMap<String, String>,
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
+    #[schemars(with = "String")]
     pub body: Vec<u8>,
 }
 
@@ -46,7 +47,7 @@ impl HookRequest {
 }
 
 /// The body of an answer with the status 200.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct HookAnswer {
     pub media_type: String,
     pub body: Vec<u8>,

@@ -11,7 +11,7 @@ use std::time::Duration;
 const SCAN_RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// Every role needs one before it lets the bytes of a file leave.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct CheckedAttachment {
     pub record: AttachmentRecord,
     pub verdict: FileVerdict,

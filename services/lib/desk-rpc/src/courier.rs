@@ -11,8 +11,11 @@ use crate::staff_pushes::StaffPushes;
 use crate::webhooks::Webhooks;
 use crate::websites::Websites;
 use crate::written_rows::InboxNotices;
+use bytes::Bytes;
 use frontdesk_conversation_rpc::api::courier::{Courier, PushedCommit};
 use frontdesk_rpc::ApiError;
+use frontdesk_rpc::calls::{CallRoute, JsonCallSender, RpcMethod, ToCluster};
+use serde::de::DeserializeOwned;
 use std::sync::Arc;
 
 /// All calls of the role, by subject.
@@ -83,6 +86,8 @@ impl CourierCalls {
     }
 
     /// For tests without a courier. Every call answers `Unimplemented`.
+    // `inline` keeps the builds without tests from compiling a second client for each call.
+    #[inline]
     pub fn absent() -> Self {
         Self::answered_by(Arc::new(AbsentCourier), Arc::new(AbsentCourier))
     }
@@ -97,14 +102,13 @@ impl Courier for AbsentCourier {
     }
 }
 
-impl Webhooks for AbsentCourier {}
-impl StaffPushes for AbsentCourier {}
-impl AssistantTrials for AbsentCourier {}
-impl Channels for AbsentCourier {}
-impl OptOuts for AbsentCourier {}
-impl Websites for AbsentCourier {}
-impl ImportSources for AbsentCourier {}
-impl Search for AbsentCourier {}
-impl InboxNotices for AbsentCourier {}
-impl OutgoingEmail for AbsentCourier {}
-impl IncomingEmail for AbsentCourier {}
+impl JsonCallSender<ToCluster> for AbsentCourier {
+    async fn send_json_call<T: DeserializeOwned>(
+        &self,
+        _: CallRoute,
+        method: RpcMethod,
+        _: Bytes,
+    ) -> Result<T, ApiError> {
+        Err(ApiError::Unimplemented(method.name.into()))
+    }
+}

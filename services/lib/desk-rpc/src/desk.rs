@@ -56,7 +56,7 @@ const INDEXING_DEADLINE: Duration = Duration::from_secs(50);
 const LOAD_TEST_SITE_DEADLINE: Duration = Duration::from_secs(25);
 
 /// Selects files of a site.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum AttachmentFilter {
     /// Without pending uploads. A conversation has a limited number of files.
@@ -66,7 +66,7 @@ pub enum AttachmentFilter {
 }
 
 /// Tells a gateway who must hear of changes in a site's rooms. It has no text of a message.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct RoomChanges {
     /// Rises with each change in any room. The other fields are at least this new.
     pub revision: u32,
@@ -370,6 +370,12 @@ role_calls! {
         /// The push service has dropped the device. Returns its agent.
         async fn end_push_subscription(&site: SiteId, &endpoint: str) -> Option<AgentId>
             => any_desk_route();
+    }
+}
+
+impl<T: HasChangeFeed> HasChangeFeed for StandIn<T> {
+    fn change_feed(&self) -> &ChangeFeed {
+        self.0.change_feed()
     }
 }
 

@@ -29,12 +29,13 @@ use std::str::FromStr;
 use std::time::Duration;
 
 /// A call that has passed the rules of its method. It has no `Debug`, because it contains secrets.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ForwardedCall {
     /// The method's gRPC path.
     pub method: String,
     /// The request as Protobuf.
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
+    #[schemars(with = "String")]
     pub request: Vec<u8>,
     pub caller: Principal,
     /// The sign-in to which the caller's token belongs.
@@ -49,14 +50,16 @@ pub struct ForwardedCall {
     pub timeout: Duration,
 }
 
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ForwardedAnswer {
     /// The answer as Protobuf.
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
+    #[schemars(with = "String")]
     Message(Vec<u8>),
     /// Like `Message`, but a process has not confirmed the call's changes in time.
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
+    #[schemars(with = "String")]
     StillSpreading(Vec<u8>),
     /// Errors between roles travel in headers, where these would not fit.
     InvalidFields(Vec<v1::FieldProblem>),
@@ -88,7 +91,7 @@ impl ForwardedAnswer {
 }
 
 /// A conversation as a list shows it.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ListEntry {
     pub id: ConversationId,
     pub audience: ListAudience,
@@ -111,7 +114,7 @@ pub fn summary_to_list_entry(summary: &ConversationSummary) -> v1::ConversationS
 }
 
 /// The views of some agents, without counts.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct AgentsListViews {
     /// In the order of ListViews. Only a personal view has an agent.
     pub views: Vec<(Option<AgentId>, v1::View)>,

@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[async_trait]
-    impl Desk for OneSiteDesk {
+    impl crate::desk::stand_in::Desk for OneSiteDesk {
         async fn find_site_config(&self, _: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
             Ok(Some(self.site.lock().clone()))
         }
@@ -108,7 +108,7 @@ mod tests {
     #[tokio::test]
     async fn extract_is_reused_until_its_site_changes() {
         let desk = Arc::new(OneSiteDesk::default());
-        let sites = EngineSites::new(desk.clone());
+        let sites = EngineSites::new(<dyn Desk>::from_stand_in(desk.clone()));
         let id = desk.site.lock().id.clone();
         let first = sites.find_site_config(&id).await.unwrap().unwrap();
 

@@ -18,6 +18,7 @@ use futures::FutureExt as _;
 use prost::Message;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use std::sync::Arc;
 
 /// A desk that implements no calls.
 struct UnimplementedDesk(ChangeFeed);
@@ -28,7 +29,7 @@ impl HasChangeFeed for UnimplementedDesk {
     }
 }
 
-impl Desk for UnimplementedDesk {}
+impl crate::desk::stand_in::Desk for UnimplementedDesk {}
 
 /// Returns whether the bytes are a valid `T`. Panics if encoding and decoding it again changes it.
 fn check_json_round_trip<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> bool {
@@ -53,7 +54,7 @@ fn check_wire_round_trip<T: Wire<M, O>, M: Message + Default, O>(bytes: &[u8]) -
 pub fn fuzz_desk_call(bytes: &[u8]) -> bool {
     let Some(end) = bytes.iter().position(|byte| *byte == b' ') else { return false };
     let Ok(call) = std::str::from_utf8(&bytes[..end]) else { return false };
-    let desk: &dyn Desk = &UnimplementedDesk(ChangeFeed::default());
+    let desk = <dyn Desk>::from_stand_in(Arc::new(UnimplementedDesk(ChangeFeed::default())));
     let answer = desk.answer_call(call, &bytes[end + 1..]).now_or_never();
     let is_known = <dyn Desk>::CALLS.contains(&call);
     is_known && matches!(answer, Some(Err(ApiError::Unimplemented(_))))

@@ -15,7 +15,7 @@ use std::time::Duration;
 pub const IMPORT_SOURCE_DEADLINE: Duration = Duration::from_secs(300);
 
 /// A header with a secret, which only addresses below `url` may get.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ImportSourceCredential {
     pub url: String,
     pub header: String,
@@ -23,7 +23,7 @@ pub struct ImportSourceCredential {
 }
 
 /// It has no `Debug`, because it contains secrets.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ImportSourceAccess {
     /// The site that imports. It decides which private endpoints are open.
     pub site: SiteId,
@@ -31,7 +31,7 @@ pub struct ImportSourceAccess {
     pub credentials: Vec<ImportSourceCredential>,
 }
 
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ImportSourcePage {
     /// In the old desk's own form. The report names an item by its `id`.
     pub items: Vec<Value>,
@@ -42,16 +42,17 @@ pub struct ImportSourcePage {
 }
 
 /// One item of a page in the import format.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ImportSourceRecords {
     pub records: Vec<v1::ImportRecord>,
     /// Lines for the report, which must name no customer.
     pub problems: Vec<String>,
 }
 
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ImportSourceFile {
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
+    #[schemars(with = "String")]
     pub bytes: Vec<u8>,
 }
 

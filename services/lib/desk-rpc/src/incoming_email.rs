@@ -21,10 +21,13 @@ use std::time::Duration;
 pub const RECEIVE_EMAIL_DEADLINE: Duration = Duration::from_secs(120);
 
 /// An email as its sender wrote it, of at most `MAX_INCOMING_EMAIL_BYTES`.
-#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
+)]
 #[debug("RawEmail {{ size: {}, .. }}", bytes.len())]
 pub struct RawEmail {
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
+    #[schemars(with = "String")]
     pub bytes: Vec<u8>,
     /// Whether `bytes` are only the beginning of the email.
     pub is_cut_off: bool,
@@ -47,7 +50,7 @@ impl RawEmail {
 }
 
 /// The two forms from which a filtered email can be restored. The desk keeps one.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct KeptOutSources {
     /// Only this visitor's export has the email. A claimant is not the owner of the address.
     pub writer: VisitorId,
@@ -57,7 +60,9 @@ pub struct KeptOutSources {
 }
 
 /// The final result of receiving an email. Its names appear in metrics and in the HTTP API.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
+#[derive(
+    Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr, schemars::JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum EmailReceipt {

@@ -18,6 +18,8 @@ pub mod desk_api;
 pub mod fuzzing;
 pub mod import_sources;
 pub mod incoming_email;
+#[cfg(test)]
+mod json_call_tests;
 pub mod json_messages;
 pub mod link_secret;
 pub mod list_requests;

@@ -25,7 +25,7 @@ const NOTICE_DEADLINE: Duration = Duration::from_secs(2);
 pub(super) const MAILBOX_CALL_DEADLINE: Duration = Duration::from_secs(28);
 
 /// Has no `Debug`, because the token must never be logged.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct PasswordLinkEmail {
     pub to: EmailAddress,
     pub purpose: LinkPurpose,
@@ -34,7 +34,7 @@ pub struct PasswordLinkEmail {
 }
 
 /// A call of which all administrators of a site get an email.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct SensitiveCall {
     pub author: AuditAuthor,
     pub action: AuditAction,
@@ -58,7 +58,7 @@ impl SensitiveCall {
 }
 
 /// An email that `frontdesk dev` would have sent.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct DevEmail {
     /// 1, 2, 3 … since the start of the process.
     pub number: u64,
@@ -71,7 +71,7 @@ pub struct DevEmail {
 }
 
 /// An email from a customer, written in the mailbox of `frontdesk dev`.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum DevEmailDraft {
     Reply { number: u64, text: String },

@@ -15,7 +15,7 @@ pub const WEAK_PASSWORD_PROBLEM: &str =
     "the password is too easy to guess; choose several unrelated words, without your address";
 
 /// The result of a correct password or a usable password link.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PasswordOutcome {
     SignedIn(Box<VerifiedAccount>),
@@ -26,7 +26,9 @@ pub enum PasswordOutcome {
     SiteRequired(BTreeMap<SiteId, String>),
 }
 
-#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
+)]
 pub struct VerifiedAccount {
     pub account: AgentAccount,
     /// Empty unless this call has set up two-factor authentication.
@@ -36,13 +38,15 @@ pub struct VerifiedAccount {
     pub password_expires_at: Option<Timestamp>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct PasswordLinkWithAccount {
     pub link: PasswordLinkRecord,
     pub account: AgentAccount,
 }
 
-#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
+)]
 #[debug("PasswordLinkUse {{ origin: {origin:?}, .. }}")]
 pub struct PasswordLinkUse {
     pub token_hash: LinkTokenHash,

@@ -13,7 +13,7 @@ use std::time::Duration;
 /// The index takes a fraction of a second. Then up to 100 conversations are read.
 pub const SEARCH_DEADLINE: Duration = Duration::from_secs(10);
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct SearchPageRequest {
     pub limit: u32,
     /// The number in the previous page's `next_page_token`.

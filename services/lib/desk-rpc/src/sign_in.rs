@@ -12,7 +12,7 @@ pub const RECENT_SIGN_IN_PROBLEM: &str =
     "this needs a recent sign-in; sign in again, and repeat it";
 
 /// Time and origin of a sign-in, for the audit log.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct SignInTimeAndAddress {
     pub at: Timestamp,
     /// The client's network address.
@@ -20,7 +20,9 @@ pub struct SignInTimeAndAddress {
 }
 
 /// A sign-in with a password. The texts are as the person typed them.
-#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
+)]
 #[debug("PasswordSignIn {{ origin: {origin:?}, .. }}")]
 pub struct PasswordSignIn {
     pub site: String,
@@ -34,7 +36,7 @@ pub struct PasswordSignIn {
 }
 
 /// It has no `Debug`, because it contains secrets.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct TwoFactorProof {
     pub step: TwoFactorStep,
     /// May be empty.
@@ -50,7 +52,7 @@ impl TwoFactorProof {
 }
 
 /// The step for two-factor authentication after a correct password.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TwoFactorStep {
     /// Also sets it up if the site requires one.
@@ -61,7 +63,9 @@ pub enum TwoFactorStep {
     Skip,
 }
 
-#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum TwoFactorRejection {
     Missing,
@@ -75,7 +79,7 @@ pub enum TwoFactorRejection {
 }
 
 /// A sign-in for which a gateway is about to issue the first token.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct NewSignIn {
     pub site: SiteId,
     pub account: AgentId,
@@ -87,14 +91,16 @@ pub struct NewSignIn {
 }
 
 /// The fields of an account that end its tokens.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct TokenRevocations {
     pub generation: u32,
     pub sign_ins: OpenSignIns,
 }
 
 /// A person verified by an identity provider, with the result of the operator's sign-in rules.
-#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
+)]
 #[debug("ProviderSignIn {{ site: {site:?}, .. }}")]
 pub struct ProviderSignIn {
     pub site: SiteId,

@@ -13,7 +13,7 @@ use std::time::Duration;
 const PUSH_DEADLINE: Duration = Duration::from_secs(30);
 
 /// A push notification about something other than a conversation.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct StaffAlert {
     /// A UUID. A device that was off gets only the newest alert of a topic.
     pub topic: String,

@@ -5,7 +5,7 @@ use frontdesk_core::ids::QueueId;
 use serde::{Deserialize, Serialize};
 
 /// The queue of a reservation, and its limit.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct AgentQueueLimit {
     pub queue: QueueId,
     /// How many of its conversations an agent may have at once, including those in wrap-up. The

@@ -12,7 +12,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Whether an agent is available. The most available status sorts first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, schemars::JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum AgentStatus {
     /// Gets new chats.
@@ -26,7 +28,7 @@ pub enum AgentStatus {
 }
 
 /// The settings of an agent, from `desk`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct AgentProfile {
     /// Display name, at most 80 characters.
     pub name: Arc<str>,
@@ -50,7 +52,7 @@ pub struct AgentProfile {
 }
 
 /// Why slots of an agent are taken.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ReservationState {
     /// By an offer until this time.
@@ -62,7 +64,7 @@ pub enum ReservationState {
 }
 
 /// The slots that one conversation takes.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct Reservation {
     pub conversation: ConversationId,
     /// In slots.
@@ -74,7 +76,7 @@ pub struct Reservation {
 }
 
 /// An agent as the other roles see it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct AgentView {
     pub site: SiteId,
     pub id: AgentId,

@@ -17,7 +17,7 @@ use strum::IntoStaticStr;
 use uuid::Uuid;
 
 /// Identifies a request and all its retries. The caller chooses it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(transparent)]
 pub struct RequestId(Uuid);
 
@@ -32,14 +32,16 @@ impl RequestId {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, schemars::JsonSchema,
+)]
 pub struct AgentKey {
     pub site: SiteId,
     pub agent: AgentId,
 }
 
 /// One entry of the Raft log.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Display)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Display, schemars::JsonSchema)]
 #[display("{} {}", action.action_name(), request.0)]
 pub struct PresenceCommand {
     /// The outcome is remembered under this id.
@@ -51,7 +53,15 @@ pub struct PresenceCommand {
 
 /// The change that a command makes.
 #[derive(
-    Debug, Clone, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, strum::VariantNames,
+    Debug,
+    Clone,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    IntoStaticStr,
+    strum::VariantNames,
+    schemars::JsonSchema,
 )]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
@@ -178,7 +188,7 @@ impl PresenceAction {
 }
 
 /// The answer to a command. A retry is answered from the current state.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Display)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Display, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PresenceReply {
     #[display("done")]

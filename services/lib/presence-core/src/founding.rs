@@ -12,7 +12,7 @@
 use serde::{Deserialize, Serialize};
 
 /// The progress of a founder.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum FoundingProgress {
     /// Its disk is empty.

@@ -11,7 +11,19 @@ use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    schemars::JsonSchema,
+)]
 pub struct RoleShard {
     /// Shards of `Sessions` contain conversations; those of the other roles contain sites.
     pub role: NodeRole,
@@ -19,7 +31,9 @@ pub struct RoleShard {
 }
 
 /// The origin of a placement decision.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum PlacedBy {
     /// The automatic plan, which may change it again.
@@ -36,7 +50,7 @@ impl PlacedBy {
 }
 
 /// The planned move of a shard.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ShardMove {
     /// The next owner.
     pub to: NodeId,
@@ -47,7 +61,7 @@ pub struct ShardMove {
 }
 
 /// The owner of a shard.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ShardPlacement {
     /// This node may have died since.
     pub owner: NodeId,

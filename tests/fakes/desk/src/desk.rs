@@ -18,7 +18,6 @@ use frontdesk_desk_rpc::desk_api::{DeskApi, ForwardedAnswer, ForwardedCall, List
 use frontdesk_desk_rpc::list_requests::micros_to_proto;
 use frontdesk_desk_rpc::people::{PasswordOutcome, VerifiedAccount};
 use frontdesk_desk_rpc::sign_in::{NewSignIn, PasswordSignIn, ProviderSignIn, TokenRevocations};
-use frontdesk_desk_rpc::statistics::Statistics;
 use frontdesk_desk_rpc::visitor_data::VisitorData;
 use frontdesk_fakes::Calls;
 use frontdesk_proto::v1;
@@ -116,7 +115,7 @@ impl HasChangeFeed for FakeDesk {
 }
 
 #[async_trait]
-impl Desk for FakeDesk {
+impl frontdesk_desk_rpc::desk::stand_in::Desk for FakeDesk {
     async fn find_site_by_widget_key(
         &self,
         key: &str,
@@ -324,7 +323,7 @@ impl Desk for FakeDesk {
 }
 
 #[async_trait]
-impl DeskApi for FakeDesk {
+impl frontdesk_desk_rpc::desk_api::stand_in::DeskApi for FakeDesk {
     async fn answer_forwarded_call(
         &self,
         call: ForwardedCall,
@@ -358,10 +357,10 @@ impl DeskApi for FakeDesk {
     }
 }
 
-impl Statistics for FakeDesk {}
+impl frontdesk_desk_rpc::statistics::stand_in::Statistics for FakeDesk {}
 
 #[async_trait]
-impl VisitorData for FakeDesk {
+impl frontdesk_desk_rpc::visitor_data::stand_in::VisitorData for FakeDesk {
     async fn begin_customer_export(
         &self,
         _: &SiteId,

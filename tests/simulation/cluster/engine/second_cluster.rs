@@ -3,7 +3,7 @@
 //! journal, and the first must write nothing afterwards.
 
 use super::simulated_clients::sleep_until_elapsed;
-use super::simulated_desk::build_desk;
+use super::simulated_desk::{build_desk, set_fake_desk};
 use super::simulated_journal::SimulatedJournal;
 use super::simulated_network::{INTERNAL_PORT, internal_channels, serve_routes};
 use super::simulated_processes::{build_router, internal_address};
@@ -135,7 +135,7 @@ async fn run_owner(shared: SharedScene, voter: &str, name: &'static str, start_m
         }
     }
 
-    wiring.peers.set_whole_desk(build_desk(1, 1));
+    set_fake_desk(&mut wiring.peers, &build_desk(1, 1));
     wiring.peers.courier = Some(CourierCalls::absent());
     wiring.start_sessions(&Default::default(), shared.journal.connect_process(name), &[]).await?;
     let serving = serve_routes(INTERNAL_PORT, build_router(wiring.finish_start()));

@@ -3,6 +3,10 @@
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_fakes::{FakeDesk, TestSite};
+use frontdesk_desk_rpc::desk::Desk;
+use frontdesk_desk_rpc::desk_api::DeskApi;
+use frontdesk_desk_rpc::statistics::Statistics;
+use frontdesk_desk_rpc::visitor_data::VisitorData;
 use frontdesk_fakes::agent_id;
 use std::sync::Arc;
 
@@ -25,4 +29,11 @@ pub(crate) fn build_desk(agents: usize, capacity: u32) -> Arc<FakeDesk> {
 /// The sign-in address of agent number `n`.
 pub(crate) fn agent_email(n: usize) -> String {
     format!("agent{n}@shop.example")
+}
+
+pub(crate) fn set_fake_desk(peers: &mut frontdesk_wiring::Peers, desk: &Arc<FakeDesk>) {
+    peers.desk = Some(<dyn Desk>::from_stand_in(desk.clone()));
+    peers.desk_api = Some(<dyn DeskApi>::from_stand_in(desk.clone()));
+    peers.statistics = Some(<dyn Statistics>::from_stand_in(desk.clone()));
+    peers.visitor_data = Some(<dyn VisitorData>::from_stand_in(desk.clone()));
 }

@@ -3,6 +3,7 @@
 
 use super::endless_reservations::EndlessReservations;
 use super::simulated_broker::SimulatedBroker;
+use super::simulated_desk::set_fake_desk;
 use super::simulated_journal::SimulatedJournal;
 use super::simulated_network;
 use super::simulated_staff::change_conversations;
@@ -89,14 +90,14 @@ impl SimulatedClusterNode {
             Wiring::join_cluster(settings, simulated_network::internal_channels());
 
         let bus = wiring.connect_broker(&cluster_client, Arc::new(services.broker.clone()));
-        wiring.peers.set_whole_desk(services.desk.clone());
+        set_fake_desk(&mut wiring.peers, &services.desk);
         wiring.peers.courier = Some(CourierCalls::absent());
         Ok(Self { cluster_client, wiring, bus })
     }
 
     /// Serves until `work` has ended and the process has left the cluster.
     async fn serve_during(mut self, work: impl Future<Output = Result>) -> Result {
-        let publisher = Arc::new(DirectEventPublisher(self.bus));
+        let publisher = <dyn ProcessCalls>::from_stand_in(Arc::new(DirectEventPublisher(self.bus)));
         self.wiring.serve(|services| services.add_process(publisher));
         let roles = self.wiring.finish_start();
         let serving =
@@ -127,7 +128,7 @@ pub(super) fn build_router(roles: LocalRoles) -> Router {
 struct DirectEventPublisher(Arc<FallbackBus>);
 
 #[async_trait]
-impl ProcessCalls for DirectEventPublisher {
+impl frontdesk_rpc::api::process::stand_in::ProcessCalls for DirectEventPublisher {
     async fn request_direct_delivery(&self, gateway: &NodeId) -> std::result::Result<(), ApiError> {
         self.0.start_direct_delivery(gateway.clone(), DIRECT_DELIVERY_DURATION);
         Ok(())

@@ -16,6 +16,7 @@ use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_fakes::{FakeRoles, TestSite};
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_desk_rpc::incoming_email::{EmailReceipt, IncomingEmail as _, RawEmail};
+use frontdesk_desk_rpc::visitor_data::VisitorData;
 use frontdesk_desk_store::attachments::LocalAttachments;
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_fakes::*;
@@ -36,7 +37,7 @@ impl HasChangeFeed for DeskWithoutBlocks {
 }
 
 #[async_trait::async_trait]
-impl Desk for DeskWithoutBlocks {
+impl frontdesk_desk_rpc::desk::stand_in::Desk for DeskWithoutBlocks {
     async fn find_site_config(&self, _: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
         Ok(Some(Arc::new(TestSite::default().config)))
     }
@@ -57,13 +58,13 @@ pub(crate) fn build_context(
     let roles = FakeRoles::new(clock.clone());
     let folder = DataFolder::lock(temp.path()).unwrap();
     let deps = CourierDeps {
-        visitor_data: roles.desk.clone(),
+        visitor_data: <dyn VisitorData>::from_stand_in(roles.desk.clone()),
         assistant: Arc::new(frontdesk_desk_rpc::assistant::AbsentAssistant),
         inbox_notices: None,
         publish_to_gateways: Arc::new(|_| {}),
         presence: roles.presence.clone(),
         sessions: roles.sessions.clone(),
-        desk: Arc::new(DeskWithoutBlocks(ChangeFeed::default())),
+        desk: <dyn Desk>::from_stand_in(Arc::new(DeskWithoutBlocks(ChangeFeed::default()))),
         store: DeskDatabase::open_sqlite(&folder, COURIER_SCHEMAS).unwrap(),
         files: Arc::new(LocalAttachments::open(temp.path().join("files")).unwrap()),
         clock,

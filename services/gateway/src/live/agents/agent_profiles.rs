@@ -186,7 +186,7 @@ mod tests {
     use crate::testing::{Fault, GatewayFixture, demo_site, new_reader};
     use frontdesk_core::limits::Resource;
     use frontdesk_core::principal::UserRole;
-    use frontdesk_desk_rpc::desk::Desk as _;
+    use frontdesk_desk_rpc::desk::stand_in::Desk as _;
     use frontdesk_fakes::test_agent_id;
 
     fn connect_agent(fixture: &GatewayFixture, profile: AgentProfile) -> Arc<ConnectedClient> {

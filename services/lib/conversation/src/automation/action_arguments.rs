@@ -34,7 +34,7 @@ fn misleads_reader(character: char) -> bool {
 }
 
 /// One argument of a proposed action. It can hold only a value that fits its schema.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ActionField {
     pub name: String,
     /// In the customer's language.
@@ -43,7 +43,7 @@ pub struct ActionField {
 }
 
 /// `schema` and `value` are JSON. `title` is the label of a chosen value, or empty.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ActionFieldContent {
     Missing {

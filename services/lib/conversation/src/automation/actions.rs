@@ -41,10 +41,10 @@ pub enum ActionKind {
 }
 
 /// The customer as the shop gets it. It comes from a channel's evidence, never from anybody's words.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ActionCustomer(CustomerEvidence);
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 enum CustomerEvidence {
     SignedIn {
@@ -113,7 +113,7 @@ impl ActionCustomer {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ActionProposal {
     pub action: ActionId,
     pub kind: ActionKind,

@@ -24,7 +24,7 @@ const SITE_PREFIX: &str = "load-test-";
 const SITE_DIGITS: usize = 8;
 
 /// A pass whose signature has been verified. Every connection has room for one, so it is small.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct LoadTestPass {
     number: NonZeroU32,
     pub expires_at: Timestamp,

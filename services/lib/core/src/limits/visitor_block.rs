@@ -10,7 +10,9 @@ pub const BLOCK_DURATIONS: RangeInclusive<Millis> =
     Millis::from_mins(1)..=Millis::from_mins(365 * 24 * 60);
 
 /// From the narrowest to the widest. Each includes those before it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, schemars::JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum BlockReach {
     Conversation,
@@ -20,7 +22,7 @@ pub enum BlockReach {
 }
 
 /// An attempt to write, which a block may stop.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct WriteAttempt {
     pub site: SiteId,
     pub visitor: VisitorId,

@@ -77,7 +77,9 @@ pub use values::{
     unknown_time_zone, unknown_weekday, wrong_length,
 };
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[derive(
+    Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error, schemars::JsonSchema,
+)]
 #[error("{text}")]
 pub struct Problem {
     /// Empty if the problem has no translation.

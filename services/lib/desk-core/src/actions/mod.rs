@@ -291,7 +291,7 @@ fn offer_items(
 pub type ActionForm = BTreeMap<String, String>;
 
 /// The content of a link's page.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ActionPage {
     /// `invalid` names the submitted values that do not fit.

@@ -31,7 +31,7 @@ pub const PICTURE_PATH: &str = "/v1/images/";
 const MAX_ANSWER_BYTES: usize = size_limits::ARTICLE_ANSWER.max;
 
 /// One version of an article. `articles.proto` explains the fields.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct Article {
     pub id: ArticleId,
     pub slug: String,
@@ -54,7 +54,7 @@ pub struct Article {
     pub position: u32,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ArticleText {
     pub language: Language,
     pub title: String,

@@ -18,7 +18,18 @@ const MAX_HEADING_BYTES: usize = 200;
 /// Names a section by its content, so an edit never makes it mean another one. The default is the
 /// article's short answer.
 #[derive(
-    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+    Debug,
+    Clone,
+    Copy,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    schemars::JsonSchema,
 )]
 pub struct SectionKey(pub u32);
 
@@ -27,7 +38,7 @@ impl SectionKey {
     pub const WHOLE_ARTICLE: Self = Self(u32::MAX);
 }
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ArticleSection {
     pub key: SectionKey,
     /// Plain text. It is empty before the first heading, and so is the anchor.

@@ -21,7 +21,7 @@ const GO_AHEAD: BuiltInText = [
     ("pt", "O que gostaria de saber?"),
 ];
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum MessageClass {
     Question,
@@ -56,7 +56,7 @@ impl MessageClass {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct MessageReading {
     pub class: MessageClass,
     /// Otherwise a clearly matching article comes first.

@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 
 pub const MAX_TRIAL_MESSAGES: usize = 20;
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct TrialScript {
     pub language: String,
     pub is_signed_in: bool,
@@ -31,7 +31,17 @@ pub struct TrialScript {
     pub shop_answers: Vec<(String, String)>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    strum::IntoStaticStr,
+    schemars::JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum TrialOutcome {
@@ -45,7 +55,7 @@ pub enum TrialOutcome {
 }
 
 /// All that follows one message of the customer.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct TrialReply {
     pub outcome: TrialOutcome,
     pub articles: Vec<ArticleId>,

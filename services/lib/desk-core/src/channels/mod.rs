@@ -27,7 +27,7 @@ pub const MAX_CHANNELS: usize = 64;
 pub const CHANNEL_PATIENCE: Millis = Millis::from_mins(7 * 24 * 60);
 
 /// One account at a platform.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ChannelConfig {
     pub name: String,
     pub kind: String,

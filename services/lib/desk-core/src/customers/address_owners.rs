@@ -41,7 +41,7 @@ impl AddressReleases {
 }
 
 /// The address that the shop's JWT has verified in the account's newest conversation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct AccountEmail {
     pub(super) first_owner: VisitorId,
     pub(super) seen_at: Timestamp,

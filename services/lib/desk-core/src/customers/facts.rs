@@ -8,7 +8,7 @@ use frontdesk_core::visitor_ids::is_derived_uuid;
 use serde::{Deserialize, Serialize};
 
 /// The things that are known about one visitor. Each text may be empty.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct CustomerFacts {
     pub visitor: VisitorId,
     pub at: Timestamp,

@@ -38,7 +38,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A page of 100 records stays below gRPC's 4 MiB.
 const MAX_RECORD_BYTES: usize = 32 * 1024;
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct CustomerRecord {
     pub id: CustomerId,
     /// Another number after each change; 0 if the record is not stored.
@@ -67,7 +67,9 @@ pub struct CustomerRecord {
 }
 
 /// How a customer's company is found.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Membership {
     #[default]
@@ -78,7 +80,7 @@ pub enum Membership {
     Excluded,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum CustomerAttribute {
     Text(String),
@@ -88,7 +90,9 @@ pub enum CustomerAttribute {
 }
 
 /// A part of a record that the staff or a program has set.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, schemars::JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum CustomerEdit {
     Name,

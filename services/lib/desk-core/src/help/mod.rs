@@ -25,7 +25,7 @@ pub fn article_url(site: &SiteConfig, public_url: &str, language: &Language, slu
 }
 
 /// The part of the help centre that a visitor asks for.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum HelpQuery {
     Languages,
     Overview,
@@ -46,7 +46,7 @@ pub enum HelpQuery {
 }
 
 /// Answers a `HelpQuery`. Anybody may read all of it.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct HelpContent {
     /// Those of the article, or else those of the help centre with the most common one first.
     pub languages: Vec<Language>,
@@ -55,7 +55,7 @@ pub struct HelpContent {
     pub article: Option<(ArticleLink, String)>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct HelpSection {
     pub category: String,
     /// Includes the articles that `links` leaves out.
@@ -63,7 +63,7 @@ pub struct HelpSection {
     pub links: Vec<ArticleLink>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ArticleLink {
     pub slug: String,
     /// As in `Article`.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub const CONVERSATION_LINK_LIFETIME: Millis = Millis::from_mins(90 * 24 * 60);
 
 /// It names no person. An erased conversation rejects its links.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ConversationLink {
     pub site: SiteId,
     pub conversation: ConversationId,

@@ -14,7 +14,16 @@ pub const MAX_ISSUER_BYTES: usize = 1_000;
 
 /// A person as an OpenID provider identifies them. `Debug` does not show who it is.
 #[derive(
-    derive_more::Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+    derive_more::Debug,
+    Clone,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    schemars::JsonSchema,
 )]
 pub struct OidcIdentity {
     /// The provider's identifier.
@@ -47,7 +56,7 @@ impl OidcIdentity {
 }
 
 /// Shows that a person holds an account's invitation, or has just signed in to it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct AccountProof {
     pub account: AgentId,
     /// Anything that ends the account's tokens ends the proof too.
@@ -55,7 +64,7 @@ pub struct AccountProof {
     pub kind: AccountProofKind,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum AccountProofKind {
     /// It has passed no 2FA, so it does not open an account that has 2FA.
@@ -64,7 +73,7 @@ pub enum AccountProofKind {
 }
 
 /// The reason to believe the address that a provider names.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ProviderEmailTrust {
     Verified,

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// SHA-256 of a link's token. The token is random, so a slow hash would add nothing.
 pub type LinkTokenHash = [u8; 32];
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum LinkPurpose {
     Invitation,
@@ -25,7 +25,7 @@ impl LinkPurpose {
 }
 
 /// An account has at most one with a creator and one without.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct PasswordLinkRecord {
     pub site: SiteId,
     pub account: AgentId,

@@ -20,7 +20,7 @@ pub const MAX_IDENTITY_SECRETS: usize = 8;
 /// The keys travel with the site's configuration, at about 250 bytes each.
 pub const MAX_API_KEYS: usize = 100;
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct SignInSettings {
     /// Oldest first.
@@ -107,7 +107,7 @@ impl From<IdentityPublicKey> for String {
 }
 
 /// An HS256 secret for the JWTs of customers. Gateways derive the secret from a token key and `id`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct IdentitySecretRecord {
     pub id: Arc<str>,
     /// The `kid` of the token key.
@@ -123,7 +123,7 @@ impl IdentitySecretRecord {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ApiKeyRecord {
     pub id: ApiKeyId,
     pub bot: AgentId,
@@ -138,7 +138,17 @@ pub struct ApiKeyRecord {
 }
 
 #[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, IntoStaticStr,
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    IntoStaticStr,
+    JsonSchema,
 )]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
@@ -198,7 +208,18 @@ impl ApiKeyScope {
 
 /// Counts a site's keys from 1.
 #[derive(
-    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Display,
+    Debug,
+    Clone,
+    Copy,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    Display,
+    JsonSchema,
 )]
 #[serde(transparent)]
 pub struct ApiKeyId(pub u32);

@@ -27,6 +27,7 @@ const MAX_PAUSE: Millis = Millis::from_mins(7 * 24 * 60);
     Deserialize,
     strum::Display,
     strum::EnumIter,
+    schemars::JsonSchema,
 )]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]

@@ -11,7 +11,7 @@ use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// The facts of a conversation that decide which agents see it in a list.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ListAudience {
     queue: QueueId,
     is_private: bool,

@@ -19,7 +19,7 @@ use uuid::Uuid;
 type RowsById = BTreeMap<ConversationId, Arc<IndexedRow>>;
 
 /// Says which stored rows an index needs next.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ListCursor {
     /// In microseconds. `None` begins at the site's last change.
     pub changed_after: Option<i64>,
@@ -30,7 +30,7 @@ pub struct ListCursor {
 }
 
 /// Answers a `ListCursor`.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ListChanges {
     /// They include resolved and erased ones.
     pub rows: Vec<(ConversationId, IndexedRow)>,
@@ -42,7 +42,7 @@ pub struct ListChanges {
 
 /// All unresolved rows in a range of ids. Slices first load an index. Later they repair it, such as
 /// after a failover that has lost changes.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct RowSlice {
     pub rows: Vec<(ConversationId, IndexedRow)>,
     /// The end of the range, inclusive. `None` in the last slice.

@@ -25,7 +25,7 @@ pub enum ListSorting {
 }
 
 /// The part of a stored `InboxRow` that selects and sorts it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct IndexedRow {
     pub flags: u64,
     pub terms: Box<[ListTerm]>,

@@ -5,7 +5,7 @@ use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// The P-256 key with which a site signs its pushes (VAPID).
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct PushKey {
     /// In Base64url.
     pub public_key: String,
@@ -21,7 +21,9 @@ impl PushKey {
 }
 
 /// A browser's address at its push service, and the keys for it. No log line may show them.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug)]
+#[derive(
+    Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug, schemars::JsonSchema,
+)]
 #[debug("PushSubscription(..)")]
 pub struct PushSubscription {
     pub endpoint: String,
@@ -29,7 +31,7 @@ pub struct PushSubscription {
     pub auth_secret: Vec<u8>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PushRecipients {
     Agent(AgentId),

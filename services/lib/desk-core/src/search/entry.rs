@@ -17,7 +17,7 @@ const MAX_PERMANENT_TERMS: usize = MAX_WORD_TERMS + 500;
 const POSITION_ID_BITS: u32 = 20;
 
 /// The numbers belong to the stored format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SearchedState {
     /// Any state but `Resolved`.
@@ -43,7 +43,19 @@ impl SearchedState {
 }
 
 /// The place of a conversation in the index: its start in milliseconds, then some bits of its id.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    schemars::JsonSchema,
+)]
 pub struct IndexPosition(pub i64);
 
 impl IndexPosition {

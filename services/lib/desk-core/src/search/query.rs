@@ -10,7 +10,7 @@ use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// A conversation must meet all conditions. An empty text is no condition.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct SearchFilter {
     pub text: String,
     /// Words of the visitor's name or address.

@@ -371,7 +371,7 @@ impl SiteConfig {
 }
 
 /// An uploaded file. Its bytes are in the attachment store.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AttachmentRecord {
     pub id: AttachmentId,
     pub site: SiteId,
@@ -406,7 +406,7 @@ pub const UNSENT_ATTACHMENT_LIFETIME: Millis = Millis::from_mins(60);
 
 /// A record exists before the first byte of its file is stored and after the last one is deleted.
 /// No failure can therefore leave bytes that nobody finds.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum AttachmentState {
     /// The upload is running or has failed. The record has no name, type or size yet. An erasure

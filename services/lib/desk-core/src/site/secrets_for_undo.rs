@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 const UNDO_PERIOD: Millis = Millis::from_mins(30 * 24 * 60);
 
 /// Each with the time of the restore that has removed it.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(default)]
 pub struct SecretsForUndo {
     pub(super) webhooks: Vec<(Timestamp, WebhookConfig)>,

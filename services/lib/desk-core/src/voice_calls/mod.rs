@@ -22,7 +22,17 @@ const KEPT_AFTER_END: Millis = Millis::from_mins(3);
 /// Bounds the writes of one side. A browser needs about three.
 const MAX_DESCRIPTIONS: u8 = 30;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    strum::IntoStaticStr,
+    schemars::JsonSchema,
+)]
 #[strum(serialize_all = "snake_case")]
 pub enum VoiceCallEndReason {
     HungUp,
@@ -43,7 +53,7 @@ impl VoiceCallEndReason {
     }
 }
 
-#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct VoiceCallSide {
     pub secret: String,
     pub description: String,
@@ -69,7 +79,7 @@ pub struct VoiceCallReport<'r> {
     pub end_reason: Option<VoiceCallEndReason>,
 }
 
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct VoiceCallState {
     pub site: SiteId,
     pub conversation: ConversationId,

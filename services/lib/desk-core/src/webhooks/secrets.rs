@@ -4,12 +4,14 @@ use frontdesk_core::time::{TimeRange, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// A key for HMAC-SHA256, or the value of a header. Only `desk` and `courier` can decrypt it.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug)]
+#[derive(
+    Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug, schemars::JsonSchema,
+)]
 #[serde(transparent)]
 #[debug("EncryptedWebhookKey(..)")]
 pub struct EncryptedWebhookKey(pub Vec<u8>);
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct WebhookSecret {
     pub key: EncryptedWebhookKey,
     pub created_at: Timestamp,
@@ -18,7 +20,7 @@ pub struct WebhookSecret {
 }
 
 /// The newest secret, after the previous one during a rotation.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(transparent)]
 pub struct WebhookSecrets(Vec<WebhookSecret>);
 

@@ -16,7 +16,7 @@ pub use report::{CrawlLine, CrawlReport, PageOutcome};
 use serde::{Deserialize, Serialize};
 
 /// The content that a crawl expects at an address.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum WebResourceKind {
     Robots,
     Sitemap,
@@ -25,7 +25,7 @@ pub enum WebResourceKind {
 }
 
 /// The content of an address. All addresses in it are absolute.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum WebResource {
     Robots(String),
     Sitemap {
@@ -41,7 +41,7 @@ pub enum WebResource {
     Picture(Vec<u8>),
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum WebFailure {
     Status(u16),
     Unreachable(String),

@@ -14,7 +14,7 @@ const DUPLICATE_PERCENT: usize = 95;
 const PRINT_VIEW_PERCENT: usize = 70;
 
 /// The main content of a web page.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct CrawledPage {
     pub url: String,
     pub title: String,

@@ -18,7 +18,7 @@ use tokio::sync::mpsc;
 pub type VoterId = u64;
 
 /// A change of the group's members.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum MembershipChange {
     /// Adds the process at this address as a learner, which has no vote. An address that is already

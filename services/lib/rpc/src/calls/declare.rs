@@ -14,8 +14,10 @@
 ///
 /// An argument written `&name: Type` is borrowed by the trait's method. The expression after `=>`
 /// selects the process that receives the call. The macro generates:
-/// - the trait `Desk`, whose methods return `Result<_, ApiError>`; a method that a role does not
-///   implement returns `Unimplemented`;
+/// - the trait `Desk`, whose methods return `Result<_, ApiError>`. They have no default bodies, so
+///   a role that forgets a call does not compile;
+/// - `stand_in::Desk` and `<dyn Desk>::from_stand_in` for tests, where a missing call answers
+///   `Unimplemented`;
 /// - `impl Desk` for the client that implements `JsonCallSender<ToDesk>`;
 /// - `<dyn Desk>::with_deadlines`, so that no caller sets a deadline or a timer of its own;
 /// - `<dyn Desk>::into_service`, for the process that has the role.
@@ -35,15 +37,45 @@ macro_rules! role_calls {
     ) => {
         $(#[$about])*
         #[async_trait::async_trait]
-        #[allow(unused_variables, reason = "the default bodies use no arguments")]
         pub trait $Role: $($($Parent +)+)? Send + Sync + 'static {
             $(
                 $(#[$doc])*
                 async fn $call(
                     &self,
                     $( $($borrowed: &$Type)? $($owned: $Type)? ),*
+                ) -> Result<$Answer, $crate::ApiError>;
+            )*
+        }
+
+        /// For tests, whose stand-ins answer only the calls that they need.
+        #[allow(dead_code, unreachable_pub, reason = "not every role has a stand-in")]
+        pub mod stand_in {
+            use super::*;
+
+            #[async_trait::async_trait]
+            #[allow(unused_variables, reason = "the default bodies use no arguments")]
+            pub trait $Role: $($($Parent +)+)? Send + Sync + 'static {
+                $(
+                    async fn $call(
+                        &self,
+                        $( $($borrowed: &$Type)? $($owned: $Type)? ),*
+                    ) -> Result<$Answer, $crate::ApiError> {
+                        Err($crate::ApiError::Unimplemented(stringify!($call).into()))
+                    }
+                )*
+            }
+        }
+
+        struct StandIn<T>(std::sync::Arc<T>);
+
+        #[async_trait::async_trait]
+        impl<T: stand_in::$Role> $Role for StandIn<T> {
+            $(
+                async fn $call(
+                    &self,
+                    $( $($borrowed: &$Type)? $($owned: $Type)? ),*
                 ) -> Result<$Answer, $crate::ApiError> {
-                    Err($crate::ApiError::Unimplemented(stringify!($call).into()))
+                    stand_in::$Role::$call(&*self.0, $( $($borrowed)? $($owned)? ),*).await
                 }
             )*
         }
@@ -52,7 +84,7 @@ macro_rules! role_calls {
         mod requests {
             use super::*;
             $(
-                #[derive(serde::Serialize, serde::Deserialize)]
+                #[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
                 pub(super) struct $call {
                     $( $(pub(super) $borrowed: <$Type as ToOwned>::Owned)?
                        $(pub(super) $owned: $Type)? ),*
@@ -105,9 +137,27 @@ macro_rules! role_calls {
             pub const CALLS: &[&str] = &[$(stringify!($call)),*];
             pub const SERVICE: &str = $service;
 
+            /// The JSON Schema of each call's arguments and answer, by the call's path.
+            // Only a test calls it, and `inline` keeps other builds from compiling it.
+            #[inline]
+            pub fn describe_calls(
+                generator: &mut schemars::SchemaGenerator,
+            ) -> Vec<(&'static str, schemars::Schema)> {
+                vec![$({
+                    let arguments = <requests::$call as schemars::JsonSchema>::json_schema(generator);
+                    let answer = generator.subschema_for::<$Answer>();
+                    let call = schemars::json_schema!({ "prefixItems": [arguments, answer] });
+                    (concat!($service, "/", stringify!($call)), call)
+                }),*]
+            }
+
             /// Gives each call the deadline of its declaration, and measures it.
             pub fn with_deadlines(self: std::sync::Arc<Self>) -> std::sync::Arc<Self> {
                 std::sync::Arc::new(WithDeadlines(self))
+            }
+
+            pub fn from_stand_in(role: std::sync::Arc<impl stand_in::$Role>) -> std::sync::Arc<Self> {
+                std::sync::Arc::new(StandIn(role))
             }
 
             /// Serves this role to other processes.

@@ -43,7 +43,9 @@ pub use watch::{ChangeWatch, ChangedSites};
 use frontdesk_core::ids::SiteId;
 use serde::{Deserialize, Serialize};
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, schemars::JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum ChangeTopic {
     /// The site's `SiteConfig`, which includes its rules, API keys and secrets.
@@ -66,10 +68,10 @@ pub enum ChangeTopic {
 
 /// Random, and therefore without an order. A database that has lost its last commits in a failover
 /// would give the number of a counter to a second change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ChangeVersion(pub i64);
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct Change {
     pub site: SiteId,
     pub topic: ChangeTopic,
@@ -77,7 +79,7 @@ pub struct Change {
 }
 
 /// The part of the change log after a reader's version.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ChangeLogTail {
     /// Oldest first.

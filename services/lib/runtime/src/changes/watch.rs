@@ -16,7 +16,7 @@ const SLOW_RETRY_PAUSE: Duration = Duration::from_secs(2);
 /// Another role may be restarting, so the first failures are no news.
 const FAILURES_BEFORE_WARNING: u32 = 40;
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ChangedSites {
     All,

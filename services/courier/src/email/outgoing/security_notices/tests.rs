@@ -34,7 +34,7 @@ impl HasChangeFeed for DeskWithSite {
 }
 
 #[async_trait::async_trait]
-impl Desk for DeskWithSite {
+impl frontdesk_desk_rpc::desk::stand_in::Desk for DeskWithSite {
     async fn find_site_config(&self, _: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
         Ok(Some(Arc::new(self.site.lock().config.clone())))
     }
@@ -57,7 +57,7 @@ async fn build_mailer(transport: EmailTransport) -> (Mailer, Arc<DeskWithSite>, 
     context.store.put_site_if_unchanged(site.config.clone(), 0).await.unwrap();
     let desk =
         Arc::new(DeskWithSite { site: Mutex::new(site), clock, changes: ChangeFeed::default() });
-    context.desk = desk.clone();
+    context.desk = <dyn Desk>::from_stand_in(desk.clone());
 
     let settings = Arc::make_mut(&mut context.settings);
     settings.public_url = "https://chat.example".into();

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 /// Leaves out everybody without a limit, so most sites have an empty list.
 pub type ReplyLimits = BTreeMap<AgentId, ReplyLimit>;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ReplyLimit {
     Never,

@@ -40,7 +40,7 @@ pub fn clean_visitor_name(name: &str) -> Arc<str> {
 }
 
 /// A visitor's identity, as the site's back end has signed it in a JWT.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct SignedCustomer {
     /// The site's own id of the customer.
     pub id: Arc<str>,
@@ -99,7 +99,7 @@ pub struct ContactDetails {
     pub text: Arc<str>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct CompanyFacts {
     pub name: Arc<str>,
     pub priority_minutes: i32,

@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// Directly after `Started`, so it belongs to the command that has started the conversation.
 pub const OPENING_MESSAGE_SEQ: Seq = Seq::new(2);
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct Attachment {
     pub id: AttachmentId,
     /// File name without path parts, at most 200 bytes.
@@ -50,7 +50,7 @@ impl MessageIntent {
 }
 
 /// Where the text of a message comes from, if its sender has not written it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum MessageSource {
     /// A rule, a macro or the assistant.
@@ -156,7 +156,7 @@ impl MessageOrigin {
 }
 
 /// Pages of the website that the visitor has opened.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct VisitedPages {
     pub client_msg_id: ClientMsgId,
     /// The newest last.

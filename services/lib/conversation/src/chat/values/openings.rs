@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct StartRequest {
     pub queue: QueueId,
     /// Otherwise `queue` is the site's default, and the routes decide.
@@ -66,7 +66,7 @@ impl StartRequest {
 }
 
 /// The invitation that a visitor has clicked. One that the site does not have is ignored.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct AcceptedInvitation {
     pub rule: Arc<str>,
     pub variant: Arc<str>,
@@ -90,7 +90,7 @@ pub struct ReceivedMessage {
     pub customer_name: Option<Arc<str>>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct StaffOpening {
     /// Has written `start.first_message`. A person becomes the assignee.
     pub author: Participant,
