@@ -101,13 +101,13 @@ def hash_text(text):
 
 @functools.cache
 def term(fact, value):
-    """As in services/lib/desk-core/src/inbox. `prepare_site` checks that both agree."""
+    """As in services/lib/desk-core/src/conversations/inbox. `prepare_site` checks that both agree."""
     return fact * 10**10 + hash_text(str(value)) % 10**10
 
 
 @functools.cache
 def word_term(word):
-    """As in services/lib/desk-core/src/search/customers.rs."""
+    """As in services/lib/desk-core/src/conversations/search/customers.rs."""
     digest = hash_text(f"demo\0{word}")
     return 2 << 58 | (digest ^ digest >> 58) % 2**58
 

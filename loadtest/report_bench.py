@@ -18,7 +18,7 @@ def chunk(content):
 
 @functools.cache
 def generate_figures(is_live, _variant):
-    """With the codes of services/lib/desk-core/src/statistics. Half of the mails wait beyond the opening hours."""
+    """With the codes of services/lib/desk-core/src/reports/statistics. Half of the mails wait beyond the opening hours."""
     counts = {0: 1, 2: 1, 4: 1, 7: 1, 8: 1, 9: 1, 10: 1, 16: 4, 17: 4, 19: 1} | ({3: 1, 13: 1} if is_live else {})
     counts |= {21: 1, 22: 1, 26: 5} if random.random() < 0.25 else {}
     numbers = [number for count in counts.items() for number in count]

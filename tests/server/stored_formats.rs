@@ -6,7 +6,7 @@ use frontdesk_conversation_proto::{
     decode_event, decode_summary, encode_event, encode_summary, event_from_proto, event_to_proto,
 };
 use frontdesk_core::ids::Seq;
-use frontdesk_desk_core::statistics::{CountStatistic, Dimension, DurationStatistic};
+use frontdesk_desk_core::reports::statistics::{CountStatistic, Dimension, DurationStatistic};
 use frontdesk_fakes::{check_stored_samples_with, test_stored_samples};
 use frontdesk_proto::v1;
 use frontdesk_tests::caller::live_requests;
@@ -17,19 +17,19 @@ use strum::IntoEnumIterator as _;
 
 test_stored_samples! {
     agent_profile: frontdesk_presence_core::AgentProfile,
-    article: frontdesk_desk_core::articles::Article,
-    attachment_state: frontdesk_desk_core::site::AttachmentState,
+    article: frontdesk_desk_core::knowledge::articles::Article,
+    attachment_state: frontdesk_desk_core::sites::configuration::AttachmentState,
     block_details: frontdesk_core::limits::visitor_block::VisitorBlockDetails,
-    call: frontdesk_desk_core::voice_calls::VoiceCallState,
-    config_version: frontdesk_desk_core::site::history::ConfigVersion,
+    call: frontdesk_desk_core::channels::voice_calls::VoiceCallState,
+    config_version: frontdesk_desk_core::sites::configuration::history::ConfigVersion,
     counted_step: frontdesk_conversation::automation::rules::counts::CountedStep,
-    customer: frontdesk_desk_core::customers::CustomerRecord,
+    customer: frontdesk_desk_core::customers::records::CustomerRecord,
     kept_out_email: v1::KeptOutEmail,
-    link_purpose: frontdesk_desk_core::identity::password_link::LinkPurpose,
+    link_purpose: frontdesk_desk_core::access::identity::password_link::LinkPurpose,
     review: v1::Review,
-    two_factor: frontdesk_desk_core::identity::two_factor::TwoFactorState,
-    site: frontdesk_desk_core::site::SiteConfig,
-    staff_role: frontdesk_desk_core::site::agents::StaffRole,
+    two_factor: frontdesk_desk_core::access::identity::two_factor::TwoFactorState,
+    site: frontdesk_desk_core::sites::configuration::SiteConfig,
+    staff_role: frontdesk_desk_core::sites::configuration::agents::StaffRole,
     user_role: frontdesk_core::principal::UserRole,
     view_query: v1::ListConversationsRequest,
 }
@@ -104,7 +104,7 @@ fn stored_samples_of_summaries_keep_their_meaning() {
 /// Reports store the positions of variants, and lists the names of phases.
 #[test]
 fn stored_samples_of_codes_keep_their_meaning() {
-    use frontdesk_desk_core::inbox::ListedPhase::*;
+    use frontdesk_desk_core::conversations::inbox::ListedPhase::*;
     check_stored_samples_with("codes", |line| {
         let phases = [Waiting, Offered, Assigned, Inbox, Snoozed, Resolved, Erased];
         let mut codes = json!({ "phases": phases });

@@ -1,13 +1,12 @@
 //! Starts a separate Frontdesk server for a test: the real binary with its own data folder.
 
-use crate::binary_paths;
 use crate::deadline::{STEP_TIMEOUT, wait_until};
 use crate::fake_clock::FakeClock;
 use crate::gateway::TestGateway;
 use crate::http_client::TestHttpClient;
-use crate::log_warnings;
 use crate::process::TestProcess;
 use crate::ready_message::ServerReadyMessage;
+use crate::{binary_paths, log_warnings};
 use derive_more::Deref;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Output};

@@ -8,7 +8,7 @@ use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::principal::{Principal, ReadableQueues, UserRole};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::search::{
+use frontdesk_desk_core::conversations::search::{
     EntryTerms, IndexEntry, IndexPosition, IndexQuery, SearchFilter, SearchedState,
 };
 use frontdesk_desk_store::desk::DeskDatabase;

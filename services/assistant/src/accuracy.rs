@@ -3,8 +3,8 @@
 
 use crate::site_matchers::{MatcherTest, SiteArticleMatchers, task_failure};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::article_matcher::ArticleMatch;
-use frontdesk_desk_core::sorted_questions::Accuracy;
+use frontdesk_desk_core::knowledge::article_matcher::ArticleMatch;
+use frontdesk_desk_core::knowledge::sorted_questions::Accuracy;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks;
 use std::sync::Arc;

@@ -2,7 +2,7 @@
 //! remembers it.
 
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::models::{ChatPrompt, ModelAccess};
+use frontdesk_desk_core::knowledge::models::{ChatPrompt, ModelAccess};
 use frontdesk_desk_rpc::model_calls::requests::{read_model_answer, start_model_request};
 use frontdesk_runtime::outbound::OutboundError::{self, Status, StatusWithReason, UnusableAnswer};
 use frontdesk_runtime::outbound::{OutboundClient, OutboundPurpose};
@@ -185,7 +185,7 @@ fn read_content(content: &Value) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_desk_core::assistant::ModelTurn;
+    use frontdesk_desk_core::knowledge::assistant::ModelTurn;
     use frontdesk_desk_fakes::ScriptedModel;
     use frontdesk_fakes::demo_site;
     use frontdesk_runtime::outbound::PrivateEndpoint;

@@ -2,9 +2,9 @@
 
 use crate::AssistantService;
 use crate::matcher::tests::{article, shop_examples};
-use frontdesk_desk_core::article_matcher::MIN_OFFER_CONFIDENCE;
-use frontdesk_desk_core::assistant::{ModelTurn, is_model_step};
-use frontdesk_desk_core::models::{ChatPrompt, ModelEndpoint};
+use frontdesk_desk_core::knowledge::article_matcher::MIN_OFFER_CONFIDENCE;
+use frontdesk_desk_core::knowledge::assistant::{ModelTurn, is_model_step};
+use frontdesk_desk_core::knowledge::models::{ChatPrompt, ModelEndpoint};
 use frontdesk_desk_fakes::FakeDesk;
 use frontdesk_desk_rpc::assistant::Assistant as _;
 use frontdesk_desk_rpc::desk::Desk;

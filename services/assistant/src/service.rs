@@ -6,12 +6,12 @@ use crate::models::Models;
 use crate::site_matchers::SiteArticleMatchers;
 use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::article_matcher::{ArticleMatch, FoundSections};
-use frontdesk_desk_core::assistant::MessageReading;
-use frontdesk_desk_core::models::{
+use frontdesk_desk_core::knowledge::article_matcher::{ArticleMatch, FoundSections};
+use frontdesk_desk_core::knowledge::assistant::MessageReading;
+use frontdesk_desk_core::knowledge::models::{
     BuiltInModelStatus, ChatAnswer, ChatPrompt, ModelAccess, ModelJob,
 };
-use frontdesk_desk_core::sorted_questions::Accuracy;
+use frontdesk_desk_core::knowledge::sorted_questions::Accuracy;
 use frontdesk_desk_rpc::assistant::Assistant;
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_rpc::ApiError;

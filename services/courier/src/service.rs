@@ -1,22 +1,22 @@
 //! Builds the jobs and starts to follow conversations for them.
 
-use crate::assignment::AssignmentJob;
-use crate::assistant::{AssistantJob, TrialService};
-use crate::channels::ChannelEngine;
-use crate::delayed_rules::DelayedRuleService;
-use crate::email::incoming::IncomingEmailService;
-use crate::email::outgoing::OutgoingEmailService;
+use crate::channels::email::incoming::IncomingEmailService;
+use crate::channels::email::outgoing::OutgoingEmailService;
+use crate::channels::messengers::ChannelEngine;
+use crate::channels::voice::VoiceJob;
+use crate::conversations::assignment::AssignmentJob;
+use crate::conversations::delayed_rules::DelayedRuleService;
+use crate::conversations::inbox::InboxJob;
+use crate::conversations::search::SearchService;
+use crate::customers::opt_out_transfer::OptOutTransfer;
 use crate::follow::{CourierJob, Follower};
-use crate::health::HealthMonitor;
-use crate::import::ImportSourceService;
-use crate::inbox::InboxJob;
-use crate::opt_out_transfer::OptOutTransfer;
-use crate::push::PushJob;
-use crate::reports::ReportJob;
-use crate::search::SearchService;
-use crate::voice::VoiceJob;
-use crate::webhooks::WebhookService;
-use crate::websites::WebsiteFetcher;
+use crate::integrations::import::ImportSourceService;
+use crate::integrations::webhooks::WebhookService;
+use crate::knowledge::assistant::{AssistantJob, TrialService};
+use crate::knowledge::websites::WebsiteFetcher;
+use crate::reports::statistics::ReportJob;
+use crate::team::health::HealthMonitor;
+use crate::team::push::PushJob;
 use crate::{CourierContext, CourierDeps, CourierSettings, CourierStartError};
 use frontdesk_desk_rpc::courier::CourierCalls;
 use frontdesk_rpc::ShardHost;

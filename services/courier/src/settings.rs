@@ -1,7 +1,7 @@
 //! The settings of the courier role.
 
 use frontdesk_core::limits::LimitSettings;
-use frontdesk_desk_core::site::domain_grants::DomainGrant;
+use frontdesk_desk_core::sites::configuration::domain_grants::DomainGrant;
 use frontdesk_runtime::outbound::{OutboundClient, PrivateEndpoint};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,18 +1,18 @@
 //! Implements the trait `DeskApi`: the API calls that gateways forward, and their other RPCs.
 
-use crate::api::ApiCall;
-use crate::feature_deps::FeatureDeps;
-use crate::help::HelpLibraries;
+use crate::knowledge::help::HelpLibraries;
+use crate::shared::api::ApiCall;
+use crate::shared::feature_deps::FeatureDeps;
 
+use crate::channels::voice_calls::VoiceCallKeeper;
 use crate::settings::RelaySettings;
-use crate::voice_calls::VoiceCallKeeper;
 
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::help::{HelpContent, HelpQuery};
-use frontdesk_desk_core::identity::open_sign_ins::TokenOrigin;
-use frontdesk_desk_core::inbox::{ListChanges, ListCursor};
-use frontdesk_desk_core::voice_calls::VoiceCallState;
+use frontdesk_desk_core::access::identity::open_sign_ins::TokenOrigin;
+use frontdesk_desk_core::channels::voice_calls::VoiceCallState;
+use frontdesk_desk_core::conversations::inbox::{ListChanges, ListCursor};
+use frontdesk_desk_core::knowledge::help::{HelpContent, HelpQuery};
 use frontdesk_desk_rpc::desk_api::{
     AgentsListViews, ApiHandlers, DeskApi, ForwardedAnswer, ForwardedCall, ListEntry,
 };
@@ -84,7 +84,7 @@ impl DeskApi for DeskApiService {
         site: &SiteId,
         ids: Vec<ConversationId>,
     ) -> Result<Vec<ListEntry>, ApiError> {
-        Ok(crate::inbox::load_list_entries(&self.deps, site, ids).await?)
+        Ok(crate::conversations::inbox::load_list_entries(&self.deps, site, ids).await?)
     }
 
     async fn load_list_views(
@@ -92,7 +92,7 @@ impl DeskApi for DeskApiService {
         site: &SiteId,
         agents: Vec<AgentId>,
     ) -> Result<AgentsListViews, ApiError> {
-        Ok(crate::inbox::load_list_views(&self.deps.desk, site, &agents).await?)
+        Ok(crate::conversations::inbox::load_list_views(&self.deps.desk, site, &agents).await?)
     }
 
     async fn open_call(

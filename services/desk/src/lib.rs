@@ -2,9 +2,8 @@
 //! uploaded files, and the audit log. It also computes statistics of a site's conversations, and
 //! erases the data of visitors.
 //!
-//! The layers, lowest first: `store`, `virus_scanner` and `site_records`; `feature_deps`, `api` and
-//! `feature`; `task_queue`; the folders of features; `standalone_desk`, `service` and
-//! `gateway_calls`, which assemble them.
+//! The features are in the folders of their families, which ARCHITECTURE.md lists. They build on
+//! `shared`, and `standalone_desk`, `service` and `gateway_calls` assemble them.
 //!
 //! A desk is built in three steps. `StandaloneDesk` needs only the database, so the operator's
 //! commands use it too. `ConnectedDesk` adds the parts that need the engine, and can answer the
@@ -16,127 +15,47 @@
 //! type of its own, and all features share only `SiteRecords`: the store, the cached sites and
 //! accounts, and the audit log.
 //!
-//! The desk never calls the outside. A feature that does so has a second folder in the courier:
-//!
-//! - Sites and settings are `setup`, `sites`, `configuration`, `config_history`, `images` and
-//!   `seen_origins`.
-//! - Access is `accounts`, `sign_in`, `api_keys`, `identity_secrets`, `blocks` and `audit`. What
-//!   they remove outlasts a restore through `removals`, for the kinds in `access_kinds`.
-//! - Conversations are `conversations`, `inbox`, `search`, `corrections` (merge, split and
-//!   forward), `conversation_links` (links in emails), `attachments` and `canned_replies`. The
-//!   courier has `inbox`, `search`, `assignment` and `delayed_rules`.
-//! - Customers are `customers`, `companies`, `customer_cards` and `visitor_data` (export, erasure
-//!   and retention). The courier has `customers` and `customer_cards`.
-//! - Channels are `mailboxes`, `mail_server`, `channels` and `voice_calls`. The courier has
-//!   `email`, `channels` and `voice`.
-//! - The team has `rooms`, `notifications`, `push` and `health`. The courier has `push` and
-//!   `health`.
-//! - Articles and the assistant are `articles`, `help`, `websites`, `questions`, `assistant_tests`,
-//!   `copilot` and `models`. The courier has `assistant`, `actions` and `websites`.
-//! - Reports are `statistics`, `rule_results` and `reviews`. The courier has `reports`.
-//! - Other systems are reached by `webhooks`, `import`, `import_jobs` and `export`. The courier has
-//!   `webhooks` and `import`.
+//! The desk never calls the outside. A feature that does so has a second folder in the courier, in
+//! the same family.
 
-mod access_kinds;
-mod account_store;
-mod accounts;
-mod api;
-mod api_keys;
-mod articles;
-mod assistant_tests;
-mod attachments;
-mod audit;
-mod audit_store;
-mod blocks;
-mod canned_replies;
+mod access;
 mod channels;
-mod companies;
-mod config_history;
-mod configuration;
-mod conversation_links;
 mod conversations;
-mod copilot;
-mod corrections;
-mod customer_cards;
 mod customers;
-mod error;
-mod expected_version;
-mod export;
-mod feature;
-mod feature_deps;
-mod feature_revisions;
-mod field_choices;
 mod gateway_calls;
-mod health;
-mod help;
-mod identity_secrets;
-mod images;
-mod import;
-mod import_jobs;
-mod inbox;
-mod mail_server;
-mod mailboxes;
-mod metrics;
-mod models;
-mod notifications;
-mod opt_outs;
-mod passages;
-mod passwords;
-mod push;
-mod questions;
-mod readable_slug;
-mod removals;
-mod request_ids;
-mod reviews;
-mod rooms;
-mod rule_results;
-mod search;
-mod seen_origins;
+mod integrations;
+mod knowledge;
+mod reports;
 mod service;
 mod settings;
-mod setup;
-mod sign_in;
-mod site_records;
+mod shared;
 mod sites;
 mod standalone_desk;
-mod statistics;
-mod store;
-mod task_queue;
-#[cfg(test)]
-mod test_api;
-#[cfg(test)]
-mod test_chats;
+mod team;
 #[cfg(test)]
 mod tests;
-mod validate;
-mod virus_scanner;
-mod visitor_data;
-mod voice_calls;
-mod webhooks;
-mod websites;
 
-pub use accounts::{Accounts, CreatedAgentWithPassword, NewAgent};
-pub use configuration::outcome::SiteConfigProblem;
-pub use configuration::{ConfigPreview, find_paste_damage, preview_config};
-pub use error::DeskError;
-pub use health::{disk_loss_advice, health_advice};
-pub use images::predict_image_id;
-pub use import::import_files;
-pub use passwords::Password;
+pub use access::accounts::{Accounts, CreatedAgentWithPassword, NewAgent};
+pub use access::passwords::Password;
+pub use access::sign_in::SignIns;
+pub use customers::visitor_data::VisitorDataService;
+pub use integrations::import::import_files;
+pub use integrations::webhooks::recovery::reset_unreadable_webhook_secrets;
+pub use reports::statistics::StatisticsService;
+pub use reports::statistics::staffing::{plan_expected_load, simulate_staffing_row};
 pub use settings::{DeskSettings, PasswordCost, RelaySettings, SetupSettings};
-pub use setup::SiteSetup;
-pub use setup::dev_site::{DevAccount, DevSite};
-pub use sign_in::SignIns;
-pub use site_records::SiteRecords;
-pub use sites::SiteDeletion;
+pub use shared::error::DeskError;
+pub use shared::site_records::SiteRecords;
+pub use sites::configuration::outcome::SiteConfigProblem;
+pub use sites::configuration::{ConfigPreview, find_paste_damage, preview_config};
+pub use sites::deletion::SiteDeletion;
+pub use sites::images::predict_image_id;
+pub use sites::setup::SiteSetup;
+pub use sites::setup::dev_site::{DevAccount, DevSite};
 pub use standalone_desk::StandaloneDesk;
-pub use statistics::StatisticsService;
-pub use statistics::staffing::{plan_expected_load, simulate_staffing_row};
-pub use visitor_data::VisitorDataService;
-pub use webhooks::recovery::reset_unreadable_webhook_secrets;
+pub use team::health::{disk_loss_advice, health_advice};
 
-use crate::feature_deps::FeatureDeps;
-use feature::{FeatureStarter, features};
+use crate::shared::feature_deps::FeatureDeps;
 use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_desk_rpc::assistant::Assistant;
 use frontdesk_desk_rpc::courier::CourierCalls;
@@ -147,65 +66,65 @@ use frontdesk_rpc::api::presence::Presence;
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::Clock;
 use gateway_calls::DeskApiService;
-use inbox::tags;
-use sites::SiteDeleter;
+use shared::feature::{FeatureStarter, features};
+use sites::deletion::SiteDeleter;
 use std::sync::Arc;
 
-// In alphabetical order, but a feature comes after those that its tables refer to.
+// A feature comes after those that its tables refer to.
 features! {
     |service: &StandaloneDesk,
      statistics: &Arc<StatisticsService>,
      visitor_data: &Arc<VisitorDataService>,
      site_deleter: &Arc<SiteDeleter>|
-    accounts: &service.accounts,
-    api_keys: &service.api_keys,
-    articles: &service.articles,
-    assistant_tests: &service.documents,
-    attachments,
-    audit,
-    blocks,
-    canned_replies,
-    channels,
-    companies: &service.documents,
-    config_history,
-    configuration: &service.documents,
-    conversation_links,
-    conversations,
-    copilot,
-    corrections,
-    customer_cards,
-    customers,
-    export: &service.articles,
-    field_choices,
-    health,
-    help: &service.help,
-    images,
-    import: &service.import_targets,
-    import_jobs: &service.import_targets,
-    inbox,
-    mail_server,
-    mailboxes: &service.documents,
-    models,
-    notifications,
-    questions: &service.articles,
-    removals: &service.removals,
-    request_ids,
-    reviews,
-    rooms,
-    rule_results: statistics,
-    search,
-    seen_origins,
-    setup,
-    sign_in: &service.sign_ins,
-    push,
-    sites: site_deleter,
-    statistics: statistics,
-    tags: &service.documents,
-    task_queue,
-    visitor_data: visitor_data,
-    voice_calls: &service.relay,
-    webhooks,
-    websites: &service.articles,
+    access::accounts: &service.accounts,
+    access::api_keys: &service.api_keys,
+    knowledge::articles: &service.articles,
+    knowledge::assistant_tests: &service.documents,
+    conversations::attachments,
+    access::audit,
+    access::blocks,
+    conversations::canned_replies,
+    channels::messengers,
+    customers::companies: &service.documents,
+    sites::config_history,
+    sites::configuration: &service.documents,
+    conversations::conversation_links,
+    conversations::creation,
+    knowledge::copilot,
+    conversations::corrections,
+    customers::customer_cards,
+    customers::records,
+    integrations::export: &service.articles,
+    conversations::field_choices,
+    team::health,
+    knowledge::help: &service.help,
+    sites::images,
+    integrations::import: &service.import_targets,
+    integrations::import_jobs: &service.import_targets,
+    conversations::inbox,
+    channels::mail_server,
+    channels::mailboxes: &service.documents,
+    knowledge::models,
+    team::notifications,
+    knowledge::questions: &service.articles,
+    access::removals: &service.removals,
+    shared::request_ids,
+    reports::reviews,
+    team::rooms,
+    reports::rule_results: statistics,
+    conversations::search,
+    sites::seen_origins,
+    sites::setup,
+    access::sign_in: &service.sign_ins,
+    team::push,
+    sites::deletion: site_deleter,
+    reports::statistics: statistics,
+    conversations::inbox::tags: &service.documents,
+    shared::task_queue,
+    customers::visitor_data: visitor_data,
+    channels::voice_calls: &service.relay,
+    integrations::webhooks,
+    knowledge::websites: &service.articles,
 }
 
 pub const DESK_SCHEMAS: &[Schema] = frontdesk_desk_store::schemas_of!(DESK_TABLES);

@@ -1,12 +1,12 @@
 //! Implements the trait `Desk`: each RPC goes to its feature.
 
-use crate::api_keys::unknown_key_error;
-use crate::attachments::{
+use crate::access::api_keys::unknown_key_error;
+use crate::access::identity_secrets::{delete_identity_secret, store_identity_secret};
+use crate::conversations::attachments::{
     add_checked_record, advance_checked_record, find_checked_attachment, with_masked_name,
 };
-use crate::conversation_links::{load_conversation_link, store_conversation_link};
-use crate::identity_secrets::{delete_identity_secret, store_identity_secret};
-use crate::inbox::build_inbox_push;
+use crate::conversations::conversation_links::{load_conversation_link, store_conversation_link};
+use crate::conversations::inbox::build_inbox_push;
 use crate::standalone_desk::StandaloneDesk;
 use frontdesk_conversation::automation::model_usage::ModelUsage;
 use frontdesk_core::ids::{
@@ -15,21 +15,25 @@ use frontdesk_core::ids::{
 use frontdesk_core::limits::LoadTestPass;
 use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::article_matcher::{SitePassages, StoredVector, VectorChange, VectorKey};
-use frontdesk_desk_core::articles::Article;
-use frontdesk_desk_core::attention::PossibleAssignees;
-use frontdesk_desk_core::audit::{AuditAuthor, AuditEntry};
-use frontdesk_desk_core::health::HealthSubject;
-use frontdesk_desk_core::identity::conversation_link::ConversationLink;
-use frontdesk_desk_core::identity::open_sign_ins::SignInId;
-use frontdesk_desk_core::identity::password_link::LinkTokenHash;
-use frontdesk_desk_core::identity::sign_in_settings::IdentitySecretRecord;
-use frontdesk_desk_core::images::ImageKey;
-use frontdesk_desk_core::models::{ModelAccess, ModelCaller, ModelJob};
-use frontdesk_desk_core::notifications::NotificationState;
-use frontdesk_desk_core::push::{PushRecipients, PushSubscription};
-use frontdesk_desk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
-use frontdesk_desk_core::sorted_questions::AcceptedAnswer;
+use frontdesk_desk_core::access::audit::{AuditAuthor, AuditEntry};
+use frontdesk_desk_core::access::identity::conversation_link::ConversationLink;
+use frontdesk_desk_core::access::identity::open_sign_ins::SignInId;
+use frontdesk_desk_core::access::identity::password_link::LinkTokenHash;
+use frontdesk_desk_core::access::identity::sign_in_settings::IdentitySecretRecord;
+use frontdesk_desk_core::conversations::attention::PossibleAssignees;
+use frontdesk_desk_core::knowledge::article_matcher::{
+    SitePassages, StoredVector, VectorChange, VectorKey,
+};
+use frontdesk_desk_core::knowledge::articles::Article;
+use frontdesk_desk_core::knowledge::models::{ModelAccess, ModelCaller, ModelJob};
+use frontdesk_desk_core::knowledge::sorted_questions::AcceptedAnswer;
+use frontdesk_desk_core::sites::configuration::{
+    AgentAccount, AttachmentRecord, AttachmentState, SiteConfig,
+};
+use frontdesk_desk_core::sites::images::ImageKey;
+use frontdesk_desk_core::team::health::HealthSubject;
+use frontdesk_desk_core::team::notifications::NotificationState;
+use frontdesk_desk_core::team::push::{PushRecipients, PushSubscription};
 use frontdesk_desk_rpc::api_keys::{ApiKeyWithAccount, SentApiKey};
 use frontdesk_desk_rpc::checked_attachments::CheckedAttachment;
 use frontdesk_desk_rpc::desk::{AttachmentFilter, Desk, RoomChanges};
@@ -172,7 +176,7 @@ impl Desk for StandaloneDesk {
     }
 
     async fn count_model_usage(&self, site: &SiteId, usage: ModelUsage) -> Result<(), ApiError> {
-        Ok(crate::models::count_usage(self, site, usage).await?)
+        Ok(crate::knowledge::models::count_usage(self, site, usage).await?)
     }
 
     async fn report_model_call(
@@ -446,7 +450,7 @@ impl Desk for StandaloneDesk {
     }
 
     async fn load_passages(&self, site: &SiteId) -> Result<SitePassages, ApiError> {
-        Ok(crate::passages::collect_passages(&self.articles, site).await?)
+        Ok(crate::knowledge::passages::collect_passages(&self.articles, site).await?)
     }
 
     async fn find_vectors(
@@ -468,14 +472,15 @@ impl Desk for StandaloneDesk {
         caller: ModelCaller,
         now: Timestamp,
     ) -> Result<ModelAccess, ApiError> {
-        Ok(crate::models::reserve_call(self, site, job, caller, now).await?)
+        Ok(crate::knowledge::models::reserve_call(self, site, job, caller, now).await?)
     }
 
     async fn list_test_questions(
         &self,
         site: &SiteId,
     ) -> Result<Vec<(String, Option<AcceptedAnswer>)>, ApiError> {
-        Ok(crate::questions::list_test_questions(&self.store, &self.articles, site).await?)
+        Ok(crate::knowledge::questions::list_test_questions(&self.store, &self.articles, site)
+            .await?)
     }
 
     async fn list_push_subscriptions(

@@ -1,7 +1,7 @@
 //! The settings of the desk.
 
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::site::domain_grants::DomainGrant;
+use frontdesk_desk_core::sites::configuration::domain_grants::DomainGrant;
 use frontdesk_desk_store::erasure_log::ErasureLogSettings;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

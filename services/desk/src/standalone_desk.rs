@@ -1,20 +1,20 @@
 //! Builds the features that need only the database, each after those that it uses.
 
-use crate::access_kinds::list_access_kinds;
-use crate::accounts::Accounts;
-use crate::api_keys::ApiKeys;
-use crate::articles::ArticleCache;
-use crate::configuration::SiteDocuments;
-use crate::error::DeskError;
-use crate::help::HelpLibraries;
-use crate::import::ImportTargets;
-use crate::passwords::PasswordChecker;
-use crate::removals::RemovalLog;
+use crate::access::access_kinds::list_access_kinds;
+use crate::access::accounts::Accounts;
+use crate::access::api_keys::ApiKeys;
+use crate::access::passwords::PasswordChecker;
+use crate::access::removals::RemovalLog;
+use crate::access::sign_in::SignIns;
+use crate::conversations::virus_scanner::ClamdAddress;
+use crate::integrations::import::ImportTargets;
+use crate::knowledge::articles::ArticleCache;
+use crate::knowledge::help::HelpLibraries;
 use crate::settings::{DeskSettings, RelaySettings};
-use crate::setup::SiteSetup;
-use crate::sign_in::SignIns;
-use crate::site_records::SiteRecords;
-use crate::virus_scanner::ClamdAddress;
+use crate::shared::error::DeskError;
+use crate::shared::site_records::SiteRecords;
+use crate::sites::configuration::SiteDocuments;
+use crate::sites::setup::SiteSetup;
 use derive_more::Deref;
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};

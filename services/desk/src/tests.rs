@@ -1,13 +1,13 @@
 //! Tests the role with its actual store: first and later starts, signing in, and accounts.
 
-use crate::attachments::store_tests::sample_attachment_record;
+use crate::conversations::attachments::store_tests::sample_attachment_record;
 use crate::{DeskError, DeskSettings, NewAgent, PasswordCost, StandaloneDesk};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::audit::{AuditAction, AuditAuthor, AuditEntry, AuditQuery};
-use frontdesk_desk_core::identity::page_origins::OriginRule;
-use frontdesk_desk_core::site::{AgentAccount, AttachmentRecord};
+use frontdesk_desk_core::access::audit::{AuditAction, AuditAuthor, AuditEntry, AuditQuery};
+use frontdesk_desk_core::access::identity::page_origins::OriginRule;
+use frontdesk_desk_core::sites::configuration::{AgentAccount, AttachmentRecord};
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_desk_rpc::people::PasswordOutcome;
 use frontdesk_desk_rpc::sign_in::{

@@ -7,7 +7,7 @@ use frontdesk_conversation_rpc::api::queueing::Queueing;
 use frontdesk_conversation_rpc::api::routing::Routing;
 use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_core::ids::{AgentId, AttachmentId, NodeId, SiteId};
-use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_core::sites::configuration::{AgentAccount, SiteConfig};
 use frontdesk_desk_rpc::courier::CourierCalls;
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_desk_rpc::desk_api::DeskApi;

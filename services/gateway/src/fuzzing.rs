@@ -26,7 +26,7 @@ use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::{Principal, ReadableQueues, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::audit::AuditPosition;
+use frontdesk_desk_core::access::audit::AuditPosition;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{ClientBatch, ClientFrame, Event, ServerBatch};
 use prost::Message as _;

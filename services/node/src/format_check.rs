@@ -1,6 +1,6 @@
 //! Stops a program that is too old for the active data format of its cluster, or that skips a release.
 
-use crate::cluster_settings::ClusterSettingsSection;
+use crate::settings::cluster_settings::ClusterSettingsSection;
 use frontdesk_core::format::BinaryTooOld;
 use frontdesk_rpc::api::process::ProcessCalls as _;
 use frontdesk_rpc::{ChannelPool, ProcessClient, active_format, learn_active_format};

@@ -1,49 +1,23 @@
 //! The `frontdesk` binary: settings, the start and stop of roles, and the terminal commands.
 //! Everything else is in the role crates.
 
-mod announcement;
-mod certificate_expiry;
 mod cli;
-mod clock;
-mod cluster;
-mod cluster_settings;
-mod collector_client;
 mod ctl;
-mod demo_accounts;
-mod desk_schemas;
-mod disk_loss;
-mod doctor;
+mod diagnose;
 mod format_check;
-mod gateway_attachments;
 mod health_listener;
-mod initial_metrics;
-mod key_rotation;
 mod keys;
-mod load_test_pass;
-mod local_cluster;
-mod move_to_cluster;
-mod operator_identity;
-mod os;
-mod plural;
-mod private_folder;
-mod process;
-mod process_role;
-mod recover;
+mod maintain;
 mod reference;
+mod run;
 mod scheduled_backups;
-mod secrets;
-mod serve_settings;
-mod server_mode;
 mod settings;
-mod settings_check;
-mod sign_in;
-mod single_server;
-mod sites;
+mod shared;
 
 use clap::Parser as _;
 use cli::{FrontdeskCli, FrontdeskCommand, LocalClusterCommand, RoleProcessArgs};
-use process_role::ProcessRole;
-use single_server::{dev, serve};
+use run::single_server::{dev, serve};
+use shared::process_role::ProcessRole;
 use std::io::Write as _;
 use std::process::ExitCode;
 
@@ -52,12 +26,12 @@ const EXIT_USAGE: u8 = 2;
 
 fn main() -> ExitCode {
     let cli = FrontdeskCli::try_parse()
-        .unwrap_or_else(|error| secrets::hide_secret_arguments(error).exit());
+        .unwrap_or_else(|error| settings::secrets::hide_secret_arguments(error).exit());
     // `cluster up` must unwind instead, because that stops the processes that it has started.
     if !matches!(cli.command, FrontdeskCommand::Cluster(_)) {
-        os::closed_output::exit_quietly_when_output_is_closed();
+        shared::os::closed_output::exit_quietly_when_output_is_closed();
     }
-    os::open_file_limit::raise_open_file_limit();
+    shared::os::open_file_limit::raise_open_file_limit();
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     builder.on_thread_park(frontdesk_gateway::wait_for_tick_if_busy);
     let runtime = match builder.enable_all().build() {
@@ -105,7 +79,7 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
         FrontdeskCommand::Assistant(args) => run_role(ProcessRole::Assistant, &args).await,
         FrontdeskCommand::Cluster(command) => run_local_cluster_command(command).await,
         FrontdeskCommand::MoveToCluster(args) => {
-            result_to_exit_code("move-to-cluster", move_to_cluster::run_move(&args).await)
+            result_to_exit_code("move-to-cluster", maintain::move_to_cluster::run_move(&args).await)
         }
         FrontdeskCommand::Config(args) => match settings::load_settings(&args) {
             Err(error) => print_error_and_return_code("settings", &error, EXIT_USAGE),
@@ -121,52 +95,58 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
             result => result_to_exit_code("ctl", result),
         },
         FrontdeskCommand::Recover(command) => {
-            result_to_exit_code("recover", recover::run_recover(command).await)
+            result_to_exit_code("recover", maintain::recover::run_recover(command).await)
         }
         FrontdeskCommand::Sites(command) => {
-            result_to_exit_code("sites", sites::run_sites_command(command).await)
+            result_to_exit_code("sites", maintain::sites::run_sites_command(command).await)
         }
-        FrontdeskCommand::LoadTestPass(args) => {
-            result_to_exit_code("load-test-pass", load_test_pass::issue_load_test_pass(&args))
-        }
-        FrontdeskCommand::Encryption(command) => {
-            result_to_exit_code("encryption", key_rotation::run_encryption_command(command).await)
-        }
+        FrontdeskCommand::LoadTestPass(args) => result_to_exit_code(
+            "load-test-pass",
+            maintain::load_test_pass::issue_load_test_pass(&args),
+        ),
+        FrontdeskCommand::Encryption(command) => result_to_exit_code(
+            "encryption",
+            maintain::key_rotation::run_encryption_command(command).await,
+        ),
         FrontdeskCommand::Docs { page } => {
             result_to_exit_code("docs", reference::render_page(page).map(|page| print!("{page}")))
         }
         FrontdeskCommand::Schema => {
-            println!("{:#}", *frontdesk_desk_core::site::schema::SITE_SCHEMA);
+            println!("{:#}", *frontdesk_desk_core::sites::configuration::schema::SITE_SCHEMA);
             ExitCode::SUCCESS
         }
         FrontdeskCommand::Doctor(args) => {
-            result_to_exit_code("doctor", doctor::run_doctor(&args).await)
+            result_to_exit_code("doctor", diagnose::doctor::run_doctor(&args).await)
         }
     }
 }
 
 async fn run_local_cluster_command(command: LocalClusterCommand) -> ExitCode {
     let (name, result) = match command {
-        LocalClusterCommand::Up(args) => ("up", local_cluster::run_local_cluster(&args).await),
-        LocalClusterCommand::Signal(args) => ("signal", local_cluster::send_signal(&args).await),
+        LocalClusterCommand::Up(args) => ("up", run::local_cluster::run_local_cluster(&args).await),
+        LocalClusterCommand::Signal(args) => {
+            ("signal", run::local_cluster::send_signal(&args).await)
+        }
         LocalClusterCommand::Disconnect(args) => {
-            ("disconnect", local_cluster::disconnect_processes(&args).await)
+            ("disconnect", run::local_cluster::disconnect_processes(&args).await)
         }
         LocalClusterCommand::Reconnect(args) => {
-            ("reconnect", local_cluster::reconnect_processes(&args).await)
+            ("reconnect", run::local_cluster::reconnect_processes(&args).await)
         }
         LocalClusterCommand::Certificates { folder } => {
-            let result = cluster::create_local_certificates(&folder);
+            let result = run::cluster::create_local_certificates(&folder);
             return result_to_exit_code("cluster certificates", result);
         }
-        LocalClusterCommand::Check(args) => match settings_check::check_cluster_settings(&args) {
-            Err(error) => return print_error_and_return_code("settings", &*error, EXIT_USAGE),
-            Ok(()) => ("check", Ok(())),
-        },
+        LocalClusterCommand::Check(args) => {
+            match diagnose::settings_check::check_cluster_settings(&args) {
+                Err(error) => return print_error_and_return_code("settings", &*error, EXIT_USAGE),
+                Ok(()) => ("check", Ok(())),
+            }
+        }
         LocalClusterCommand::Demo(args) => match settings::load_settings(&args.settings) {
             Err(error) => return print_error_and_return_code("settings", &error, EXIT_USAGE),
             Ok(settings) => {
-                ("demo", local_cluster::create_and_print_demo_site(&settings, &args).await)
+                ("demo", run::local_cluster::create_and_print_demo_site(&settings, &args).await)
             }
         },
     };
@@ -177,7 +157,7 @@ async fn run_role(role: ProcessRole, args: &RoleProcessArgs) -> ExitCode {
     match settings::load_role_settings(args) {
         Err(error) => print_error_and_return_code("settings", &error, EXIT_USAGE),
         Ok(settings) => {
-            result_to_exit_code(role.into(), cluster::run_cluster_role(role, settings).await)
+            result_to_exit_code(role.into(), run::cluster::run_cluster_role(role, settings).await)
         }
     }
 }

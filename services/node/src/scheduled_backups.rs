@@ -8,7 +8,7 @@
 
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::health::{DiskLossRisk, HealthSubject, ScheduledSuccess};
+use frontdesk_desk_core::team::health::{DiskLossRisk, HealthSubject, ScheduledSuccess};
 use frontdesk_desk_store::desk::{DeskDatabase, StoreResult};
 use frontdesk_desk_store::s3::{BackupBucket, S3Settings};
 use frontdesk_desk_store::sqlite::backup::{BackupError, BackupTarget};

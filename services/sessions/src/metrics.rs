@@ -1,7 +1,6 @@
 //! The metrics of this role.
 
-use frontdesk_conversation::CommandOutcome;
-use frontdesk_core::command_error::CommandError;
+use frontdesk_conversation::{CommandError, CommandOutcome};
 use frontdesk_telemetry::metric_catalog::{self, Counter, Gauge, Histogram};
 
 #[derive(Clone)]

@@ -4,13 +4,12 @@ use crate::mailboxes::MailboxRequest;
 use crate::shard_statistics::ConversationView;
 use bytes::Bytes;
 use frontdesk_conversation::access::ReadAuthority;
-use frontdesk_conversation::{CommandEnvelope, CommandOutcome, ConversationSummary};
+use frontdesk_conversation::{CommandEnvelope, CommandError, CommandOutcome, ConversationSummary};
 use frontdesk_conversation_rpc::api::sessions::{
     GatewayAttachReply, GatewayAttachRequest, HintReaders,
 };
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::{ConversationId, NodeId, SiteId};
 use frontdesk_core::principal::{Origin, Participant};
 use frontdesk_rpc::ApiError;

@@ -122,7 +122,7 @@ class RenderedSettings(unittest.TestCase):
         # Only the processes with that role read settings in these functions.
         allowed_sections |= {"collect_process_info": {"gateway"}, "serve_clients": {"gateway"}, "set_up_desk": {"desk"}}
         all_used_sections = set()
-        for file in (chart.REPOSITORY_FOLDER / "services/node/src/cluster").glob("*.rs"):
+        for file in (chart.REPOSITORY_FOLDER / "services/node/src/run/cluster").glob("*.rs"):
             for function in re.split(r"\bfn ", file.read_text()):
                 name = re.match(r"\w*", function)[0]
                 # This function has a condition for each role.

@@ -143,7 +143,7 @@ def test_pods_must_fit_the_connections_of_postgres(changes, needed):
 
 def test_chart_counts_the_pools_of_the_binary():
     """A unit test of `frontdesk doctor` pins the pools of a node: 23 connections, as above."""
-    doctor = (chart.REPOSITORY_FOLDER / "services/node/src/doctor/postgres_pools.rs").read_text()
+    doctor = (chart.REPOSITORY_FOLDER / "services/node/src/diagnose/doctor/postgres_pools.rs").read_text()
 
     assert "3 * (7 + 6 + 10)" in doctor
 

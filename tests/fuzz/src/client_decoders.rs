@@ -5,7 +5,7 @@ use crate::round_trip::{fuzz_text, parse_bytes};
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, QueueId, SiteId};
 use frontdesk_core::language::Language;
-use frontdesk_desk_core::identity::page_origins::{OriginRule, PageOrigin};
+use frontdesk_desk_core::access::identity::page_origins::{OriginRule, PageOrigin};
 use frontdesk_gateway::fuzzing as gateway;
 use frontdesk_proto::v1::{ClientBatch, ClientFrame, SignInRequest};
 use prost::Message as _;

@@ -6,8 +6,8 @@ use crate::round_trip::{fuzz_json, fuzz_text, parse_bytes};
 use frontdesk_bus::RedisSettings;
 use frontdesk_conversation::opening_hours::{OpeningHours, OpeningShift};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::audit::AuditAction;
-use frontdesk_desk_core::statistics::Dimension;
+use frontdesk_desk_core::access::audit::AuditAction;
+use frontdesk_desk_core::reports::statistics::Dimension;
 use frontdesk_runtime::outbound::NetworkRange;
 use frontdesk_store::postgres::PostgresSettings;
 

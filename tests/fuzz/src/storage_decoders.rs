@@ -7,7 +7,7 @@ use frontdesk_conversation_proto::{decode_event, encode_event};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Origin, Principal, ReadableQueues, UserRole};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_presence_core::AgentProfile;
 use frontdesk_proto::v1::Event;
 use frontdesk_store::sqlite::fuzzing as store;

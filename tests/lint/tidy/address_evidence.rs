@@ -9,7 +9,11 @@ const DEFINING_FILES: [&str; 2] = ["core/src/addresses.rs", "core/src/visitor_id
 const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
     (
         ".verify_by_staff(",
-        &["customers/edits.rs", "desk/src/conversations/mod.rs", "conversation/parts/readers.rs"],
+        &[
+            "customers/edits.rs",
+            "desk/src/conversations/creation/mod.rs",
+            "conversation/parts/readers.rs",
+        ],
     ),
     (
         "CustomerAddress::of_sender(",
@@ -27,16 +31,16 @@ const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
         ".owner_id(",
         &[
             "channels/senders.rs",
-            "desk/src/blocks/mod.rs",
+            "desk/src/access/blocks/mod.rs",
             "desk/customers/releases.rs",
-            "desk-core/src/customers/",
+            "desk-core/src/customers/records/",
         ],
     ),
     (
         "email_visitor_id(",
         &[
-            "desk/src/customers/lookup.rs",
-            "desk/src/customers/references.rs",
+            "desk/src/customers/records/lookup.rs",
+            "desk/src/customers/records/references.rs",
             "incoming/receiver.rs",
             "mail_server/store.rs",
         ],

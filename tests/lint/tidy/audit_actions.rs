@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 const GUIDE: &str = "services/docs/guides/audit-log.md";
 /// Declares the actions that no method of the schema names.
-const CONSTANTS: &str = "services/lib/desk-core/src/audit.rs";
+const CONSTANTS: &str = "services/lib/desk-core/src/access/audit.rs";
 
 /// Each text between `start` and the next quotation mark.
 fn find_names<'a>(source: &'a str, start: &'a str) -> impl Iterator<Item = String> + 'a {

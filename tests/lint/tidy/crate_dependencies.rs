@@ -1,7 +1,6 @@
 //! Checks which crate may import which others. The table matches the one in ARCHITECTURE.md.
 
-use crate::repository_path;
-use crate::{assert_no_violations, run_program};
+use crate::{assert_no_violations, repository_path, run_program};
 use serde::Deserialize;
 
 /// Crates that all roles may import.

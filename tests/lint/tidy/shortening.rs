@@ -8,11 +8,11 @@ const LIST_CUTS_PATH: &str = "tests/lint/tidy/list_cuts.txt";
 const FILES_THAT_DIVIDE_TEXTS: [&str; 5] = [
     "services/lib/core/src/shortened.rs",
     // It splits a reply into several messages.
-    "services/lib/desk-core/src/channels/limits.rs",
+    "services/lib/desk-core/src/channels/messengers/limits.rs",
     // An excerpt lacks its beginning too, and shows both ellipses.
-    "services/lib/desk-core/src/search/excerpt.rs",
+    "services/lib/desk-core/src/conversations/search/excerpt.rs",
     // It hands a page to the parser piece by piece.
-    "services/courier/src/websites/parsing.rs",
+    "services/courier/src/knowledge/websites/parsing.rs",
     // Its crate does not depend on the core, and a model reads only the beginning of a text anyway.
     "services/lib/embeddings/src/encoder.rs",
 ];

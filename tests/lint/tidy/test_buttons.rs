@@ -9,32 +9,48 @@ const TEST_VERBS: [&str; 3] = ["Test", "Try", "SendTest"];
 const SHARED_PATHS: &[(&str, &str, [&str; 2])] = &[
     ("SendTestEmail", ".ask_for_answers(", [STAFF_EMAILS, CONVERSATION_EMAILS]),
     ("TestMailbox", ".send_email(", [STAFF_EMAILS, CONVERSATION_EMAILS]),
-    ("SendTestPush", ".deliver_push(", ["courier/src/push/sender.rs", "courier/src/push/mod.rs"]),
+    (
+        "SendTestPush",
+        ".deliver_push(",
+        ["courier/src/team/push/sender.rs", "courier/src/team/push/mod.rs"],
+    ),
     (
         "TestChannel",
         ".call_platform(",
-        ["courier/src/channels/connection.rs", "courier/src/channels/outgoing.rs"],
+        [
+            "courier/src/channels/messengers/connection.rs",
+            "courier/src/channels/messengers/outgoing.rs",
+        ],
     ),
     (
         "TestWebhook",
         "sender.send(",
-        ["courier/src/webhooks/mod.rs", "courier/src/webhooks/subscriber.rs"],
+        [
+            "courier/src/integrations/webhooks/mod.rs",
+            "courier/src/integrations/webhooks/subscriber.rs",
+        ],
     ),
     ("TestModel", ".chat(", [MODEL_CHECK, "assistant/src/service.rs"]),
-    ("TestModel", "request_transcription(", [MODEL_CHECK, "courier/src/voice/mod.rs"]),
+    ("TestModel", "request_transcription(", [MODEL_CHECK, "courier/src/channels/voice/mod.rs"]),
     (
         "TryAssistant",
         ".compose_reply(",
-        ["courier/src/assistant/trial.rs", "courier/src/assistant/live_turn.rs"],
+        [
+            "courier/src/knowledge/assistant/trial.rs",
+            "courier/src/knowledge/assistant/live_turn.rs",
+        ],
     ),
     (
         "TryRules",
         ".select_rules(",
-        ["lib/desk-core/src/rule_replay.rs", "lib/conversation/src/automation/reactions/rules.rs"],
+        [
+            "lib/desk-core/src/conversations/rule_replay.rs",
+            "lib/conversation/src/automation/reactions/rules.rs",
+        ],
     ),
 ];
-const STAFF_EMAILS: &str = "courier/src/email/outgoing/staff_emails.rs";
-const CONVERSATION_EMAILS: &str = "courier/src/email/outgoing/conversation_emails.rs";
+const STAFF_EMAILS: &str = "courier/src/channels/email/outgoing/staff_emails.rs";
+const CONVERSATION_EMAILS: &str = "courier/src/channels/email/outgoing/conversation_emails.rs";
 const MODEL_CHECK: &str = "assistant/src/models/endpoint_check.rs";
 
 #[test]

@@ -11,7 +11,7 @@ async fn folder_becomes_articles_with_pictures_and_translations() {
     let write = |name: &str, content: &[u8]| std::fs::write(folder.join(name), content).unwrap();
     let arguments = ["apply", &folder.to_string_lossy(), "--prune", "--yes"];
     let apply = || server.try_ctl(&server.supervisor_account(), &arguments);
-    write("box.png", include_bytes!("../../../services/desk/src/images/samples/photo.png"));
+    write("box.png", include_bytes!("../../../services/desk/src/sites/images/samples/photo.png"));
     write("old.md", b"---\naudience: staf\n---\nSecret");
     write("refunds.md", b"# Refunds\n\nIn 5 days.");
     write("de/refunds.md", b"---\ntitle: Geld\nweight: 3\n---\n[Alt](../old.md#a) ![](../box.png)");
@@ -43,7 +43,7 @@ async fn folder_becomes_articles_with_pictures_and_translations() {
 async fn dry_run_uploads_no_picture() {
     let server = TestServer::start().await;
     let folder = server.data_folder().with_file_name("help");
-    let picture = include_bytes!("../../../services/desk/src/images/samples/photo.png");
+    let picture = include_bytes!("../../../services/desk/src/sites/images/samples/photo.png");
     std::fs::create_dir(&folder).unwrap();
     std::fs::write(folder.join("box.png"), picture).unwrap();
     std::fs::write(folder.join("box.md"), "![](box.png)").unwrap();

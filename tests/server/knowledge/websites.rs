@@ -9,7 +9,7 @@ use frontdesk_tests::server::TestServer;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
-const PHOTO: &[u8] = include_bytes!("../../../services/desk/src/images/samples/photo.png");
+const PHOTO: &[u8] = include_bytes!("../../../services/desk/src/sites/images/samples/photo.png");
 const START_PAGE: &str = "<main><h1>Help</h1><p>Welcome to our tea shop. <a href=refunds>Money</a>
     <a href=huge>1</a> <a href=away>2</a> <img src=box.png> <img src=away>";
 

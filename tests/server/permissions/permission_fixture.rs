@@ -6,7 +6,7 @@ use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk::{DeskSettings, NewAgent, PasswordCost, StandaloneDesk};
-use frontdesk_desk_core::identity::oidc_identity::{OidcIdentity, ProviderEmailTrust};
+use frontdesk_desk_core::access::identity::oidc_identity::{OidcIdentity, ProviderEmailTrust};
 use frontdesk_desk_rpc::desk::Desk as _;
 use frontdesk_desk_rpc::sign_in::ProviderSignIn;
 use frontdesk_desk_store::desk::DeskDatabase;

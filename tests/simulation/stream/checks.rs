@@ -6,7 +6,7 @@ use crate::stream::receiver::{AcceptedEvent, FAILING_WEBHOOK, SimulatedReceiver,
 use frontdesk_conversation::{ConversationPhase, ConversationSummary, Event};
 use frontdesk_conversation_proto::{decode_event, event_to_proto};
 use frontdesk_core::ids::ConversationId;
-use frontdesk_desk_core::search::EntryTerms;
+use frontdesk_desk_core::conversations::search::EntryTerms;
 use frontdesk_store::journal::Record;
 use rusqlite::Connection;
 use std::collections::{BTreeMap, BTreeSet};

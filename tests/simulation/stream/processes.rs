@@ -14,7 +14,7 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;
 use frontdesk_core::time::Timestamp;
 use frontdesk_courier::{CourierDeps, CourierSettings, RunningCourier, start_courier};
-use frontdesk_desk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};
+use frontdesk_desk_core::integrations::webhooks::{EncryptedWebhookKey, WebhookConfig};
 use frontdesk_desk_fakes::FakeRoles;
 use frontdesk_desk_rpc::assistant::AbsentAssistant;
 use frontdesk_desk_rpc::desk::Desk;

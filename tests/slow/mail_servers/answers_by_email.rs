@@ -1,10 +1,9 @@
 //! Answers to the sample mails, as Postfix delivers them.
 
 use crate::server::access::staff_accounts::call;
-use crate::server::channels::email::bracketed_value;
 use crate::server::channels::email::over_http::EmailPoster;
 use crate::server::channels::email::sample_emails::read_sample;
-use crate::server::channels::email::{Supervisor, compose_email, start_servers};
+use crate::server::channels::email::{Supervisor, bracketed_value, compose_email, start_servers};
 use frontdesk_proto::v1::SenderCheck;
 use mail_parser::MessageParser;
 use serde_json::{Value, json};

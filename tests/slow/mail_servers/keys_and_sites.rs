@@ -1,8 +1,7 @@
 //! A site's mailbox while the operator rotates the encryption key, or deletes the site.
 
 use super::own_mailboxes::{local_options, send_question, send_reply, start_strict_mail_server};
-use crate::server::channels::email::bracketed_value;
-use crate::server::channels::email::{ADA, SUPPORT, Supervisor};
+use crate::server::channels::email::{ADA, SUPPORT, Supervisor, bracketed_value};
 use frontdesk_proto::v1::SenderCheck;
 use frontdesk_tests::process::expect_success;
 

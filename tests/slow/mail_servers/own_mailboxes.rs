@@ -1,8 +1,7 @@
 //! Mailboxes that a site connects through the API, with Postfix and Dovecot.
 
 use super::over_imap::{options_for_mailbox, start_reading_server};
-use crate::server::channels::email::bracketed_value;
-use crate::server::channels::email::{ADA, SUPPORT, Supervisor, compose_email};
+use crate::server::channels::email::{ADA, SUPPORT, Supervisor, bracketed_value, compose_email};
 use axum::Router;
 use axum::routing::{get, post};
 use frontdesk_proto::v1::ListMailboxesRequest;

@@ -2,9 +2,11 @@
 
 use frontdesk_assistant::{AssistantService, BuiltInModel};
 use frontdesk_core::ids::ArticleId;
-use frontdesk_desk_core::article_matcher::{ArticleMatch, Passage, SitePassages, cut_matched_text};
-use frontdesk_desk_core::articles::{Article, ArticleText};
-use frontdesk_desk_core::assistant::{
+use frontdesk_desk_core::knowledge::article_matcher::{
+    ArticleMatch, Passage, SitePassages, cut_matched_text,
+};
+use frontdesk_desk_core::knowledge::articles::{Article, ArticleText};
+use frontdesk_desk_core::knowledge::assistant::{
     AnswerPolicy, DialoguePlan, DialogueQuestions, MatchedTexts, Transcript,
 };
 use frontdesk_desk_fakes::FakeDesk;

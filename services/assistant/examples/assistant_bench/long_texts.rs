@@ -4,7 +4,7 @@ use crate::bench_site::{BenchSite, write_article};
 use crate::question_sets::XquadLine;
 use crate::{BenchTable, percent, read_json_lines};
 use frontdesk_assistant::BuiltInModel;
-use frontdesk_desk_core::help::{ArticleLibrary, HelpQuery};
+use frontdesk_desk_core::knowledge::help::{ArticleLibrary, HelpQuery};
 use frontdesk_desk_rpc::assistant::Assistant as _;
 use frontdesk_fakes::demo_site;
 use std::path::Path;

@@ -3,8 +3,10 @@
 use crate::question_sets::QuestionSet;
 use crate::{BenchTable, percent, read_json_lines};
 use frontdesk_assistant::matcher::message_classes::read_message;
-use frontdesk_desk_core::assistant::MessageClass;
-use frontdesk_desk_core::assistant::MessageClass::{Complaint, Greeting, Person, Question, Thanks};
+use frontdesk_desk_core::knowledge::assistant::MessageClass;
+use frontdesk_desk_core::knowledge::assistant::MessageClass::{
+    Complaint, Greeting, Person, Question, Thanks,
+};
 use serde::Deserialize;
 use std::path::Path;
 

@@ -2,7 +2,7 @@
 
 use crate::bench_site::write_article;
 use crate::read_json_lines;
-use frontdesk_desk_core::articles::Article;
+use frontdesk_desk_core::knowledge::articles::Article;
 use serde::Deserialize;
 use std::path::{Path, PathBuf};
 

@@ -10,7 +10,7 @@ use crate::{BenchTable, percent, read_json_lines};
 use frontdesk_assistant::BuiltInModel;
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::article_matcher::{Passage, PassageKind, cut_matched_text};
+use frontdesk_desk_core::knowledge::article_matcher::{Passage, PassageKind, cut_matched_text};
 use serde::Deserialize;
 use std::path::Path;
 

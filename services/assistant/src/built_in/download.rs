@@ -2,7 +2,7 @@
 //! loaded, so neither the hub nor a mirror has to be trusted.
 
 use super::loaded::hash_file;
-use frontdesk_desk_core::models::BuiltInModelState;
+use frontdesk_desk_core::knowledge::models::BuiltInModelState;
 use frontdesk_embeddings::ModelFileError;
 use frontdesk_runtime::outbound::{ClientSetupError, OutboundError, client_builder};
 use frontdesk_runtime::tasks::spawn_blocking;

@@ -3,7 +3,7 @@
 use super::download::ModelSetupError;
 use super::{BuiltInModel, LoadedModel, ModelSource};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::models::{BuiltInModelState, ModelJob};
+use frontdesk_desk_core::knowledge::models::{BuiltInModelState, ModelJob};
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_runtime::Backoff;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};

@@ -12,7 +12,9 @@ pub(crate) use loaded::LoadedModel;
 
 use crate::settings::AssistantSettings;
 use download::ModelDownload;
-use frontdesk_desk_core::models::{BuiltInModelState, BuiltInModelStatus, ModelSettings};
+use frontdesk_desk_core::knowledge::models::{
+    BuiltInModelState, BuiltInModelStatus, ModelSettings,
+};
 use frontdesk_embeddings::ModelFileError;
 use parking_lot::Mutex;
 use std::path::{Path, PathBuf};

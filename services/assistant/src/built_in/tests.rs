@@ -8,7 +8,7 @@ use axum::extract::Path as UrlPath;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Redirect;
 use axum::routing::get;
-use frontdesk_desk_core::models::ModelEndpoint;
+use frontdesk_desk_core::knowledge::models::ModelEndpoint;
 use frontdesk_desk_fakes::FakeDesk;
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_embeddings::MODEL_FILES;

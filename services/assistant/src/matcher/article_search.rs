@@ -5,7 +5,7 @@ use super::classifier::{FeatureVector, squared_length};
 use super::evidence::{Comparison, Evidence};
 use super::meanings::Meanings;
 use super::weights::Weights;
-use frontdesk_desk_core::article_matcher::ArticleMatch;
+use frontdesk_desk_core::knowledge::article_matcher::ArticleMatch;
 
 /// If the passages know less of a question's letters, it is probably in another language.
 const MIN_KNOWN_LETTERS: f32 = 0.3;

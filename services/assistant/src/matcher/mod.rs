@@ -24,7 +24,7 @@ pub(crate) use meanings::{Embedding, Meanings};
 
 use classifier::{Classifier, FeatureVector};
 use frontdesk_core::ids::ArticleId;
-use frontdesk_desk_core::article_matcher::{Passage, SectionPart};
+use frontdesk_desk_core::knowledge::article_matcher::{Passage, SectionPart};
 use letters::Vocabulary;
 use std::collections::BTreeMap;
 use words::WordIndex;

@@ -11,7 +11,7 @@ use super::Candidate;
 use super::classifier::softmax;
 use super::evidence::Evidence;
 use super::weights::Blend;
-use frontdesk_desk_core::article_matcher::{
+use frontdesk_desk_core::knowledge::article_matcher::{
     ArticleMatch, MIN_OFFER_CONFIDENCE, PROBABLE_CONFIDENCE,
 };
 

@@ -6,8 +6,8 @@
 use super::Candidate;
 use super::classifier::softmax;
 use super::evidence::Evidence;
-use frontdesk_desk_core::article_matcher::{SectionPart, SectionPassage};
-use frontdesk_desk_core::articles::SectionKey;
+use frontdesk_desk_core::knowledge::article_matcher::{SectionPart, SectionPassage};
+use frontdesk_desk_core::knowledge::articles::SectionKey;
 
 /// With more doubt, a short article is sent whole, because a few more lines cost the customer less
 /// than the wrong ones.

@@ -2,10 +2,10 @@
 
 use super::*;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::article_matcher::{
+use frontdesk_desk_core::knowledge::article_matcher::{
     MIN_OFFER_CONFIDENCE, PassageKind, SURE_CONFIDENCE, SitePassages,
 };
-use frontdesk_desk_core::articles::{Article, ArticleText};
+use frontdesk_desk_core::knowledge::articles::{Article, ArticleText};
 use std::sync::Arc;
 
 pub(crate) fn article(number: u128) -> ArticleId {

@@ -1,8 +1,8 @@
 //! Finds the whole words that a question shares with passages. Letters and embeddings both judge a
 //! text as a whole, so they undervalue a single rare word, such as "PayPal" in a long paragraph.
 
-use frontdesk_desk_core::article_matcher::Passage;
-use frontdesk_desk_core::assistant::list_content_stems;
+use frontdesk_desk_core::knowledge::article_matcher::Passage;
+use frontdesk_desk_core::knowledge::assistant::list_content_stems;
 use std::collections::HashMap;
 
 #[derive(Default)]

@@ -3,7 +3,7 @@
 use super::Models;
 use crate::built_in::{BuiltInModel, EmbeddingWork, LoadedModel};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::models::{ModelAccess, ModelCaller, ModelJob};
+use frontdesk_desk_core::knowledge::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_desk_rpc::model_calls::requests::{read_model_answer, start_model_request};
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};

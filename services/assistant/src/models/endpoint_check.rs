@@ -3,8 +3,8 @@
 use super::Models;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::problem;
-use frontdesk_desk_core::assistant::{ModelTurn, is_model_step};
-use frontdesk_desk_core::models::ModelJob;
+use frontdesk_desk_core::knowledge::assistant::{ModelTurn, is_model_step};
+use frontdesk_desk_core::knowledge::models::ModelJob;
 use frontdesk_desk_rpc::model_calls::speech::request_transcription;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};

@@ -12,7 +12,7 @@ use crate::built_in::BuiltInModel;
 use crate::chat_requests::ChatClient;
 use frontdesk_conversation::automation::model_usage::ModelUsage;
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::models::{ChatAnswer, ChatPrompt, ModelJob};
+use frontdesk_desk_core::knowledge::models::{ChatAnswer, ChatPrompt, ModelJob};
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_desk_rpc::model_calls::metrics::measure_model_call;
 use frontdesk_rpc::{ApiError, with_deadline};

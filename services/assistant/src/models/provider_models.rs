@@ -2,7 +2,7 @@
 
 use super::Models;
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::models::ModelAccess;
+use frontdesk_desk_core::knowledge::models::ModelAccess;
 use frontdesk_desk_rpc::model_calls::requests::{read_model_answer, start_model_list_request};
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError};

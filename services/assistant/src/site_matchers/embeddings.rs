@@ -7,7 +7,7 @@ use super::{CachedSite, SiteArticleMatchers};
 use crate::matcher::Meanings;
 use crate::models::{EmbeddingModel, EmbeddingWork};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::article_matcher::{
+use frontdesk_desk_core::knowledge::article_matcher::{
     Passage, PassageKind, StoredVector, VectorChange, VectorKey, cut_matched_text,
 };
 use frontdesk_rpc::ApiError;

@@ -28,7 +28,7 @@ mod wishes;
 
 use crate::models::Models;
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::sorted_questions::TestedQuestion;
+use frontdesk_desk_core::knowledge::sorted_questions::TestedQuestion;
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks::{self, spawn_blocking};

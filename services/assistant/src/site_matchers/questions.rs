@@ -8,11 +8,11 @@ use crate::models::{EmbeddingModel, EmbeddingWork};
 use frontdesk_conversation::content::text::fold_words;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::stable_hash::hash_bytes;
-use frontdesk_desk_core::article_matcher::{
+use frontdesk_desk_core::knowledge::article_matcher::{
     ArticleMatch, FoundSection, FoundSections, MAX_MATCHED_QUESTIONS, MIN_OFFER_CONFIDENCE,
     Passage, PassageKind, Procedure, cut_matched_text,
 };
-use frontdesk_desk_core::assistant::choose_answer_language;
+use frontdesk_desk_core::knowledge::assistant::choose_answer_language;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks::spawn_blocking;
 use std::collections::{BTreeSet, HashMap, HashSet};

@@ -2,7 +2,7 @@
 
 use crate::matcher::{Matcher, Meanings};
 use crate::models::EmbeddingModel;
-use frontdesk_desk_core::article_matcher::{Passage, SitePassages};
+use frontdesk_desk_core::knowledge::article_matcher::{Passage, SitePassages};
 use std::sync::Arc;
 
 /// The revision of the passages, and the model if it has embedded them all.

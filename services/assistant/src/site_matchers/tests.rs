@@ -3,8 +3,8 @@
 use super::*;
 use crate::matcher::tests::{article, example, shop_examples};
 use frontdesk_core::ids::ArticleId;
-use frontdesk_desk_core::article_matcher::{Passage, PassageKind, SitePassages};
-use frontdesk_desk_core::models::ModelEndpoint;
+use frontdesk_desk_core::knowledge::article_matcher::{Passage, PassageKind, SitePassages};
+use frontdesk_desk_core::knowledge::models::ModelEndpoint;
 use frontdesk_desk_fakes::{FakeRoles, ScriptedModel};
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_fakes::demo_site;

@@ -2,7 +2,7 @@
 
 use super::site_index::SiteIndex;
 use crate::matcher::Embedding;
-use frontdesk_desk_core::article_matcher::{Passage, VectorKey};
+use frontdesk_desk_core::knowledge::article_matcher::{Passage, VectorKey};
 use std::collections::{HashMap, HashSet};
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::Instant;

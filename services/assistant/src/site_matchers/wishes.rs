@@ -5,7 +5,7 @@ use crate::matcher::Embedding;
 use crate::matcher::wishes::{find_wanted_action, other_wishes};
 use crate::models::{EmbeddingModel, EmbeddingWork};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::assistant::remove_codes;
+use frontdesk_desk_core::knowledge::assistant::remove_codes;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks::{self, spawn_blocking};
 use std::collections::{BTreeSet, HashMap};

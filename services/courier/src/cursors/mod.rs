@@ -8,7 +8,7 @@ pub(crate) mod store;
 mod store_tests;
 mod subscriptions;
 
-use crate::store::CourierStore;
+use crate::shared::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;

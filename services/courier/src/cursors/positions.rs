@@ -19,7 +19,7 @@
 
 use super::records::{CursorKey, SubscriberCursor};
 use super::store::build_cursor_changes;
-use crate::store::CourierStore;
+use crate::shared::store::CourierStore;
 use frontdesk_conversation::commit_log::LogPosition;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;

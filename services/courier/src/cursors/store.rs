@@ -8,7 +8,7 @@
 use super::records::{
     CursorCounts, CursorKey, NOTHING_OWED, SkipExtent, SubscriberCursor, SubscriberDelays,
 };
-use crate::store::CourierStore;
+use crate::shared::store::CourierStore;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;

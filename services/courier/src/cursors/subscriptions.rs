@@ -2,7 +2,7 @@
 
 use super::records::{ScanProgress, SiteSubscription, UnfinishedReplay};
 use super::store::{OF_SUBSCRIBER, ROWS_PER_STEP};
-use crate::store::CourierStore;
+use crate::shared::store::CourierStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::desk::{Row, StoreResult, as_json, as_list};

@@ -3,10 +3,10 @@
 
 use super::subscriber::{CourierJob, Subscriber, SubscriberStart};
 use super::subscription::Subscription;
-use crate::store::CourierStore;
+use crate::shared::store::CourierStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_desk_store::desk::{DeskStoreError, StoreResult, Versioned};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};

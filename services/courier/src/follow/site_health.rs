@@ -5,7 +5,7 @@ use super::site_catalog::FollowedSite;
 use super::stream_link::StreamDeps;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::health::{HealthSubject, ScheduledSuccess};
+use frontdesk_desk_core::team::health::{HealthSubject, ScheduledSuccess};
 use frontdesk_rpc::ApiError;
 use std::time::Duration;
 

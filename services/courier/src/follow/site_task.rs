@@ -9,7 +9,7 @@ use super::stream_link::StreamDeps;
 use super::subscription::Subscription;
 use crate::cursors::records::{ScanStage, UnfinishedReplay};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::WorkCause;
 use futures::future::join_all;

@@ -7,7 +7,7 @@ use frontdesk_conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 use tokio::sync::watch;

@@ -5,7 +5,7 @@ use crate::cursors::records::CursorKey;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -4,7 +4,7 @@ use super::state::AdmissionState;
 use crate::admission::limiter::LimitPermit;
 use crate::deps::{FileChunks, with_deadline};
 use frontdesk_core::limits::{Requester, Resource};
-use frontdesk_desk_core::site::AttachmentRecord;
+use frontdesk_desk_core::sites::configuration::AttachmentRecord;
 use frontdesk_desk_rpc::checked_attachments::{CheckedAttachment, require_allowed_file};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;

@@ -15,7 +15,7 @@ use axum::response::{IntoResponse as _, Response};
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::visitor_ids::derive_visitor_id;
-use frontdesk_desk_core::customers::CustomerFacts;
+use frontdesk_desk_core::customers::records::CustomerFacts;
 use frontdesk_desk_rpc::channels::HookRequest;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;

@@ -4,7 +4,7 @@
 use crate::admission::http_error::HttpError;
 use axum::http::header;
 use axum::response::IntoResponse;
-use frontdesk_desk_core::site::schema::SITE_SCHEMA;
+use frontdesk_desk_core::sites::configuration::schema::SITE_SCHEMA;
 use frontdesk_desk_rpc::api_methods::{ApiMethod, SchemaError, api_methods};
 use frontdesk_desk_rpc::convert::enums::scope_from_proto;
 use frontdesk_proto::v1::{Callers, Sensitivity};

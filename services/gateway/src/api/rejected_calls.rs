@@ -5,7 +5,7 @@ use crate::admission::call_rejection::{CallRejection, RECENT_SIGN_IN_REASON};
 use crate::admission::peer_address::PeerAddress;
 use crate::identity::audit::{audit_author, record_action};
 use frontdesk_core::principal::Principal;
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::access::audit::AuditAction;
 use frontdesk_desk_rpc::api_methods::ApiMethod;
 use frontdesk_rpc::ApiError;
 use serde_json::json;

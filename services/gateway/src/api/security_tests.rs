@@ -6,7 +6,7 @@ use crate::identity::tokens::TokenContent;
 use crate::testing::{GatewayFixture, system_time, test_principal};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::access::audit::AuditAction;
 use frontdesk_desk_fakes::test_supervisor_id;
 use frontdesk_desk_rpc::api_methods::api_methods;
 use frontdesk_fakes::test_agent_id;

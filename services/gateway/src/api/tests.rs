@@ -9,7 +9,9 @@ use axum::http::{Method, Request, StatusCode};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyRecord, ApiKeyScope};
+use frontdesk_desk_core::access::identity::sign_in_settings::{
+    ApiKeyId, ApiKeyRecord, ApiKeyScope,
+};
 use frontdesk_desk_fakes::{SITE_KEY, test_supervisor_id};
 use frontdesk_desk_rpc::api_keys::hash_secret;
 use frontdesk_desk_rpc::api_methods::{ApiMethod, api_methods};

@@ -5,7 +5,7 @@ use super::state::IdentityState;
 use crate::identity::tokens::TokenIssuer;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_core::sites::configuration::AgentAccount;
 use frontdesk_proto::v1::SignInRequest;
 use frontdesk_rpc::ApiError;
 use serde::{Deserialize, Serialize};

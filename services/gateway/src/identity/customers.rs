@@ -16,7 +16,7 @@ use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Origin, Principal};
 use frontdesk_core::visitor_ids::customer_visitor_id;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;

@@ -8,7 +8,7 @@ use super::tokens::{TokenUse, VerifiedToken};
 use crate::admission::peer_address::PeerAddress;
 use axum::http::{HeaderMap, header};
 use frontdesk_core::principal::{Principal, ReadableQueues, UserRole};
-use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_desk_core::access::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_desk_rpc::api_keys::SentApiKey;
 use frontdesk_rpc::ApiError;
 

@@ -4,8 +4,8 @@
 use crate::identity::tokens::TokenIssuer;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::identity::sign_in_settings::IdentitySecretRecord;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::access::identity::sign_in_settings::IdentitySecretRecord;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_desk_rpc::api_keys::encode_hex;
 
 /// Lets scanners recognise a leaked secret.

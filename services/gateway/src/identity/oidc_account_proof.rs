@@ -7,7 +7,7 @@ use crate::identity::state::IdentityState;
 use crate::identity::tokens::TokenUse;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Millis;
-use frontdesk_desk_core::identity::oidc_identity::{AccountProof, AccountProofKind};
+use frontdesk_desk_core::access::identity::oidc_identity::{AccountProof, AccountProofKind};
 use frontdesk_desk_rpc::api_keys::hash_secret;
 use frontdesk_rpc::ApiError;
 

@@ -19,7 +19,7 @@ use axum::response::{AppendHeaders, IntoResponse, Response};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::time::Millis;
-use frontdesk_desk_core::identity::page_origins::PageOrigin;
+use frontdesk_desk_core::access::identity::page_origins::PageOrigin;
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::{LogLimit, metric_catalog};
 use serde::Deserialize;

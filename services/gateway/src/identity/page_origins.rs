@@ -3,8 +3,8 @@
 use super::state::IdentityState;
 use axum::http::{HeaderMap, header};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::identity::page_origins::PageOrigin;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::access::identity::page_origins::PageOrigin;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_rpc::ApiError;
 
 /// The origin of the calling web page, and the host it calls.

@@ -4,7 +4,7 @@
 use crate::identity::tokens::TokenIssuer;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{ProofOfWork, VisitorChallenge};
 use frontdesk_rpc::ApiError;

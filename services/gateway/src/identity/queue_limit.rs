@@ -5,7 +5,7 @@ use crate::deps::GatewayDeps;
 use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Principal, ReadableQueues};
-use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_core::sites::configuration::AgentAccount;
 use frontdesk_rpc::ApiError;
 
 /// The value of `Principal::queues`.

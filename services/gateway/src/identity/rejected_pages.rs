@@ -1,7 +1,7 @@
 //! Remembers the pages that a site has rejected, so that an operator learns which origins to allow.
 
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::identity::page_origins::PageOrigin;
+use frontdesk_desk_core::access::identity::page_origins::PageOrigin;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::time::Duration;

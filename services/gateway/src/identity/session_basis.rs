@@ -4,8 +4,8 @@
 use frontdesk_conversation::SignedCustomer;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::{Principal, ReadableQueues};
-use frontdesk_desk_core::identity::open_sign_ins::SignInId;
-use frontdesk_desk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
+use frontdesk_desk_core::access::identity::open_sign_ins::SignInId;
+use frontdesk_desk_core::access::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
 use frontdesk_rpc::ApiError;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;

@@ -16,8 +16,8 @@ use frontdesk_core::limits::LoadTestPass;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
-use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_core::access::audit::{AuditAction, AuditAuthor};
+use frontdesk_desk_core::sites::configuration::AgentAccount;
 use frontdesk_desk_rpc::outgoing_email::SensitiveCall;
 use frontdesk_desk_rpc::people::{MAX_PASSWORD_BYTES, PasswordOutcome, VerifiedAccount};
 use frontdesk_desk_rpc::sign_in::{

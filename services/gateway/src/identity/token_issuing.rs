@@ -8,7 +8,7 @@ use frontdesk_conversation_proto::participant_to_proto;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::{Principal, ReadableQueues, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_core::sites::configuration::AgentAccount;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_proto::wire::Wire;

@@ -7,7 +7,7 @@ use crate::live::frames::outbox::Outbox;
 use crate::live::metrics::TransportKind;
 use frontdesk_core::ids::{AgentId, ConnectionId, SiteId};
 use frontdesk_core::principal::ReadableQueues;
-use frontdesk_desk_core::identity::sign_in_settings::ApiKeyId;
+use frontdesk_desk_core::access::identity::sign_in_settings::ApiKeyId;
 use frontdesk_desk_rpc::sign_in::TokenRevocations;
 use frontdesk_proto::client_errors::CloseCode;
 use parking_lot::Mutex;

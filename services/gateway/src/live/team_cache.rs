@@ -3,7 +3,7 @@
 
 use crate::deps::{GatewayDeps, with_deadline};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::team_roster::{SiteAccounts, TeamRoster};
+use frontdesk_desk_core::team::team_roster::{SiteAccounts, TeamRoster};
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::ExpiringCache;
 use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, ChangeTopic};

@@ -16,7 +16,7 @@ use frontdesk_conversation::content::messages::markdown_to_html;
 use frontdesk_conversation::{ActionField, ActionLinkTexts};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
-use frontdesk_desk_core::actions::{ActionForm, ActionPage, ActionProposal};
+use frontdesk_desk_core::knowledge::actions::{ActionForm, ActionPage, ActionProposal};
 use maud::{Html, html};
 use std::sync::Arc;
 

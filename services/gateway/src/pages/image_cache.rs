@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use frontdesk_core::ids::AgentId;
-use frontdesk_desk_core::images::ImageId;
+use frontdesk_desk_core::sites::images::ImageId;
 use frontdesk_runtime::ExpiringCache;
 use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, ChangeTopic};
 use std::time::Duration;

@@ -7,7 +7,7 @@ use axum::http::{HeaderName, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_desk_core::images::{ImageId, ImageKey, image_media_type};
+use frontdesk_desk_core::sites::images::{ImageId, ImageKey, image_media_type};
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 

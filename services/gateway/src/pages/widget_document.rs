@@ -12,7 +12,7 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::identity::page_origins::PageOrigin;
+use frontdesk_desk_core::access::identity::page_origins::PageOrigin;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 

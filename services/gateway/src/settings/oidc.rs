@@ -1,7 +1,7 @@
 //! Settings for signing in with an OpenID provider (`[gateway.oidc]`).
 
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::site::agents::StaffRole;
+use frontdesk_desk_core::sites::configuration::agents::StaffRole;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;

@@ -1,8 +1,8 @@
 //! The API keys of bots have the form `fdk_SITE_ID_SECRET`. Only the hash of a secret is stored.
 
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyRecord};
-use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_core::access::identity::sign_in_settings::{ApiKeyId, ApiKeyRecord};
+use frontdesk_desk_core::sites::configuration::AgentAccount;
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 

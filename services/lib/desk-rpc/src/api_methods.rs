@@ -1,6 +1,6 @@
 //! The methods of the public API, with the HTTP routes and the rules that the schema declares.
 
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::access::audit::AuditAction;
 use frontdesk_proto::FILE_DESCRIPTOR_SET;
 use frontdesk_proto::v1::{CallRules, Callers, McpToolOption};
 use prost_reflect::{DescriptorPool, DynamicMessage, FieldDescriptor, MethodDescriptor};

@@ -7,7 +7,7 @@ use frontdesk_rpc::role_calls;
 
 use frontdesk_conversation::StaffOpening;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
-use frontdesk_desk_core::channels::ChannelConfig;
+use frontdesk_desk_core::channels::messengers::ChannelConfig;
 use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,8 +1,8 @@
 //! A file with the verdict of the virus scanner, and the errors that keep it from its readers.
 
 use frontdesk_core::problem;
-use frontdesk_desk_core::site::AttachmentRecord;
-use frontdesk_desk_core::virus_scans::FileVerdict;
+use frontdesk_desk_core::conversations::virus_scans::FileVerdict;
+use frontdesk_desk_core::sites::configuration::AttachmentRecord;
 use frontdesk_proto::client_errors::SCAN_PENDING_REASON;
 use frontdesk_rpc::ApiError;
 use serde::{Deserialize, Serialize};

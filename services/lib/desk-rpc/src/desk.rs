@@ -16,21 +16,25 @@ use frontdesk_core::ids::{
 use frontdesk_core::limits::LoadTestPass;
 use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::article_matcher::{SitePassages, StoredVector, VectorChange, VectorKey};
-use frontdesk_desk_core::articles::Article;
-use frontdesk_desk_core::attention::PossibleAssignees;
-use frontdesk_desk_core::audit::{AuditAuthor, AuditEntry};
-use frontdesk_desk_core::identity::conversation_link::ConversationLink;
-use frontdesk_desk_core::identity::open_sign_ins::SignInId;
-use frontdesk_desk_core::identity::password_link::LinkTokenHash;
-use frontdesk_desk_core::identity::sign_in_settings::IdentitySecretRecord;
-use frontdesk_desk_core::images::ImageKey;
-use frontdesk_desk_core::models::{ModelAccess, ModelCaller, ModelJob};
-use frontdesk_desk_core::notifications::NotificationState;
-use frontdesk_desk_core::push::{PushRecipients, PushSubscription};
-use frontdesk_desk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
-use frontdesk_desk_core::sorted_questions::AcceptedAnswer;
-use frontdesk_desk_core::virus_scans::FileVerdict;
+use frontdesk_desk_core::access::audit::{AuditAuthor, AuditEntry};
+use frontdesk_desk_core::access::identity::conversation_link::ConversationLink;
+use frontdesk_desk_core::access::identity::open_sign_ins::SignInId;
+use frontdesk_desk_core::access::identity::password_link::LinkTokenHash;
+use frontdesk_desk_core::access::identity::sign_in_settings::IdentitySecretRecord;
+use frontdesk_desk_core::conversations::attention::PossibleAssignees;
+use frontdesk_desk_core::conversations::virus_scans::FileVerdict;
+use frontdesk_desk_core::knowledge::article_matcher::{
+    SitePassages, StoredVector, VectorChange, VectorKey,
+};
+use frontdesk_desk_core::knowledge::articles::Article;
+use frontdesk_desk_core::knowledge::models::{ModelAccess, ModelCaller, ModelJob};
+use frontdesk_desk_core::knowledge::sorted_questions::AcceptedAnswer;
+use frontdesk_desk_core::sites::configuration::{
+    AgentAccount, AttachmentRecord, AttachmentState, SiteConfig,
+};
+use frontdesk_desk_core::sites::images::ImageKey;
+use frontdesk_desk_core::team::notifications::NotificationState;
+use frontdesk_desk_core::team::push::{PushRecipients, PushSubscription};
 use frontdesk_presence_core::NodeRole;
 use frontdesk_proto::v1;
 use frontdesk_rpc::calls::{CallRoute, CallTarget};

@@ -6,7 +6,7 @@ use frontdesk_conversation::engine_config::EngineConfig;
 use frontdesk_conversation_rpc::api::sites::SiteDirectory;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_proto::ApiError;
 use frontdesk_runtime::changes::{ChangeFeed, ChangedSites, HasChangeFeed};
 use parking_lot::Mutex;

@@ -6,7 +6,7 @@ use crate::desk_api::ForwardedAnswer;
 use frontdesk_conversation_rpc::api::queueing::{QueuePosition, QueueView};
 use frontdesk_conversation_rpc::api::routing::RoutingExplanation;
 use frontdesk_conversation_rpc::api::sessions::{ConversationSummaryPage, StatisticsRecordPage};
-use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_core::sites::configuration::{AgentAccount, SiteConfig};
 use frontdesk_proto::internal;
 use frontdesk_proto::wire::Wire;
 use frontdesk_rpc::ApiError;

@@ -3,7 +3,7 @@
 use crate::base64_bytes::{decode_base64, encode_base64};
 use frontdesk_conversation_rpc::api::courier::any_courier_route;
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::import_jobs::{ImportKind, ImportSourceFailure};
+use frontdesk_desk_core::integrations::import_jobs::{ImportKind, ImportSourceFailure};
 use frontdesk_proto::v1;
 use frontdesk_rpc::calls::{CallRoute, ToCluster};
 use frontdesk_rpc::role_calls;

@@ -11,8 +11,10 @@ use frontdesk_rpc::role_calls;
 
 use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
-use frontdesk_desk_core::email::incoming::{EMAIL_BEGINNING_BYTES, MAX_INCOMING_EMAIL_BYTES};
-use frontdesk_desk_core::email::mailbox::MailboxConnection;
+use frontdesk_desk_core::channels::email::incoming::{
+    EMAIL_BEGINNING_BYTES, MAX_INCOMING_EMAIL_BYTES,
+};
+use frontdesk_desk_core::channels::email::mailbox::MailboxConnection;
 use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

@@ -109,7 +109,8 @@ fn find_tag(form: &Value) -> Option<(&String, &Value)> {
     if let Some((name, field)) = fields.iter().find(|(_, field)| field.get("const").is_some()) {
         return Some((name, &field["const"]));
     }
-    let is_variant = fields.len() == 1 && form["additionalProperties"] == false;
+    let is_result = fields.contains_key("Ok") || fields.contains_key("Err");
+    let is_variant = fields.len() == 1 && (is_result || form["additionalProperties"] == false);
     if is_variant { fields.keys().next().map(|name| (name, &Value::Null)) } else { None }
 }
 

@@ -6,11 +6,11 @@ use frontdesk_conversation::Outcome;
 use frontdesk_core::ids::{AgentId, ConversationId, PriorityId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::stable_hash::hash_bytes;
-use frontdesk_desk_core::inbox::{
+use frontdesk_desk_core::conversations::inbox::{
     InboxFilter, InboxReader, ListFact, ListPosition, ListSorting, ListTerm, ListedPhase,
 };
-use frontdesk_desk_core::site::SiteConfig;
-use frontdesk_desk_core::work_alerts::AlertKind;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
+use frontdesk_desk_core::team::work_alerts::AlertKind;
 use frontdesk_proto::convert::{WireEnum as _, timestamp_from_proto};
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{

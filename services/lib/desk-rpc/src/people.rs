@@ -3,8 +3,8 @@
 use crate::sign_in::{SignInTimeAndAddress, TwoFactorProof, TwoFactorRejection};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord};
-use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_core::access::identity::password_link::{LinkTokenHash, PasswordLinkRecord};
+use frontdesk_desk_core::sites::configuration::AgentAccount;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -7,7 +7,7 @@ use crate::api_keys::ApiKeyWithAccount;
 use crate::desk::{Desk, ToDesk};
 use bytes::Bytes;
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_rpc::calls::{CallRoute, CallSender as _, JsonCallSender, RpcMethod, decode_json};
 use frontdesk_rpc::{ApiError, ClusterClient};
 use frontdesk_runtime::changes::ChangeTopic::{Accounts, Articles, Settings, SignIns};

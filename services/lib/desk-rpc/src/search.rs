@@ -3,7 +3,7 @@
 use frontdesk_conversation_rpc::api::courier::courier_owner_route;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
-use frontdesk_desk_core::search::{IndexPosition, SearchFilter};
+use frontdesk_desk_core::conversations::search::{IndexPosition, SearchFilter};
 use frontdesk_proto::v1;
 use frontdesk_rpc::calls::{CallRoute, ToCluster};
 use frontdesk_rpc::role_calls;

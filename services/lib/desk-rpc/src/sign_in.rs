@@ -3,8 +3,8 @@
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::identity::oidc_identity::{OidcIdentity, ProviderEmailTrust};
-use frontdesk_desk_core::identity::open_sign_ins::OpenSignIns;
+use frontdesk_desk_core::access::identity::oidc_identity::{OidcIdentity, ProviderEmailTrust};
+use frontdesk_desk_core::access::identity::open_sign_ins::OpenSignIns;
 use serde::{Deserialize, Serialize};
 
 /// The text of the `Forbidden` by which a gateway recognises the reason `recent_sign_in_required`.

@@ -5,7 +5,7 @@ use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_desk_core::push::PushSubscription;
+use frontdesk_desk_core::team::push::PushSubscription;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

@@ -6,7 +6,7 @@ use frontdesk_rpc::role_calls;
 
 use frontdesk_conversation::CompanyFacts;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
-use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
+use frontdesk_desk_core::customers::records::{CustomerFacts, CustomerRecord};
 use frontdesk_proto::v1;
 use std::sync::Arc;
 use std::time::Duration;

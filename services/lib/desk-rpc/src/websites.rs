@@ -5,7 +5,7 @@ use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::websites::{WebFailure, WebResource, WebResourceKind};
+use frontdesk_desk_core::knowledge::websites::{WebFailure, WebResource, WebResourceKind};
 use std::time::Duration;
 
 /// Covers a slow server, and the wait for the parser.

@@ -5,7 +5,7 @@ use crate::desk_api::ListEntry;
 use frontdesk_conversation_rpc::api::courier::courier_owner_route;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::inbox::ListChanges;
+use frontdesk_desk_core::conversations::inbox::ListChanges;
 use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 use serde::{Deserialize, Serialize};

@@ -35,11 +35,11 @@ pub(crate) use stored_data::{
 };
 pub(crate) use webhooks::WebhooksCommand;
 
-use crate::process_role::ProcessRole;
+use crate::shared::process_role::ProcessRole;
 use clap::builder::ArgPredicate;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::identity::page_origins::OriginRule;
+use frontdesk_desk_core::access::identity::page_origins::OriginRule;
 pub(crate) use shared_options::{GatewaySignInArgs, OutputFormat, SettingsArgs};
 use std::net::SocketAddr;
 use std::path::PathBuf;

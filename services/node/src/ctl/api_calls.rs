@@ -2,7 +2,7 @@
 
 use super::ApiClient;
 use super::error::CtlError;
-use super::output::print_json;
+use crate::ctl::printing::output::print_json;
 use frontdesk_desk_rpc::api_methods::api_methods;
 use frontdesk_desk_rpc::json_messages::message_from_json;
 use frontdesk_rpc::ApiError;

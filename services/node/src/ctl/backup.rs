@@ -2,12 +2,12 @@
 //! itself, whether its server runs or not, and contact no gateway.
 
 use super::error::CtlError;
-use super::output::print_json;
 use crate::cli::{BackupArgs, OutputFormat, RestoreArgs};
-use crate::clock::now;
+use crate::ctl::printing::output::print_json;
 use crate::keys::encryption::ENCRYPTION_KEY_FILE;
-use crate::plural::format_count;
 use crate::settings::{self, ERASURE_LOG_FOLDER};
+use crate::shared::clock::now;
+use crate::shared::plural::format_count;
 use frontdesk_desk_store::erasure_log::ErasureLog;
 use frontdesk_desk_store::sqlite::backup;
 use frontdesk_desk_store::sqlite::backup::{

@@ -2,9 +2,9 @@
 
 use super::ApiClient;
 use super::error::CtlError;
-use super::output::print_answer;
-use super::table::print_table;
 use crate::cli::{ChannelsCommand, OutputFormat};
+use crate::ctl::printing::output::print_answer;
+use crate::ctl::printing::table::print_table;
 use crate::reference::channels_page;
 use frontdesk_proto::v1;
 use std::time::Duration;

@@ -1,14 +1,14 @@
 //! `frontdesk ctl apply` and `frontdesk ctl config`: apply and print a site's configuration.
 
 use super::ApiClient;
-use super::confirmation::confirm_destruction;
-use super::credentials::format_time;
 use super::error::CtlError;
 use super::holidays::import_holidays;
-use super::output::print_answer;
-use super::terminal::replace_control_characters;
 use crate::cli::{ApplyArgs, ConfigCommand, OutputFormat};
-use crate::plural::format_count;
+use crate::ctl::access::credentials::format_time;
+use crate::ctl::printing::confirmation::confirm_destruction;
+use crate::ctl::printing::output::print_answer;
+use crate::ctl::printing::terminal::replace_control_characters;
+use crate::shared::plural::format_count;
 use frontdesk_proto::grpc_error::error_of_status;
 use frontdesk_proto::v1;
 use frontdesk_runtime::text_file::{read_text, read_text_file};
@@ -26,7 +26,8 @@ pub(super) async fn apply_configuration_file(
 ) -> Result<(), CtlError> {
     let file = args.file.clone().or(args.path.clone()).unwrap_or_default();
     if file.is_dir() {
-        return super::articles::apply_article_folder(api, output, &file, &args).await;
+        return crate::ctl::knowledge::articles::apply_article_folder(api, output, &file, &args)
+            .await;
     }
     let (file_name, document) = read_document(&file)?;
     let request = v1::ApplyConfigurationRequest {

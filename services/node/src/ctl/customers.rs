@@ -1,11 +1,12 @@
 //! `frontdesk ctl customer`: finds, merges, exports or erases customers.
 
+use super::ApiClient;
 use super::error::CtlError;
-use super::output::{print_answer, print_json};
-use super::table::print_table;
-use super::{ApiClient, terminal};
 use crate::cli::{CustomerCommand, OutputFormat};
-use crate::plural::format_count;
+use crate::ctl::printing::output::{print_answer, print_json};
+use crate::ctl::printing::table::print_table;
+use crate::ctl::printing::terminal;
+use crate::shared::plural::format_count;
 use frontdesk_proto::v1::{
     Attachment, ConversationState, Customer, EraseCustomerRequest, Event, ExportCustomerPage,
     ExportCustomerRequest, Leftover, ListCustomersRequest, MergeCustomerRequest,

@@ -1,7 +1,7 @@
 //! The reasons why a command of `frontdesk ctl` fails.
 
+use crate::ctl::sign_in::SignInError;
 use crate::settings::SettingsError;
-use crate::sign_in::SignInError;
 use frontdesk_client::{ConnectError, GatewayAddressError};
 use frontdesk_core::ids::InvalidId;
 use frontdesk_desk_store::sqlite::backup::BackupError;

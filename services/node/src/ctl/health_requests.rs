@@ -2,8 +2,8 @@
 
 use super::cluster;
 use super::error::CtlError;
-use super::output::print_json;
 use crate::cli::{HealthListenerArgs, LogLevelArgs, OutputFormat};
+use crate::ctl::printing::output::print_json;
 use crate::settings;
 use frontdesk_presence_core::NodeRole;
 use futures::future::join_all;

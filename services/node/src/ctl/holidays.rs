@@ -1,11 +1,11 @@
 //! `frontdesk ctl config holidays`: closes opening hours on the holidays of a calendar file.
 
 use super::ApiClient;
-use super::confirmation::ask_to_continue;
 use super::error::CtlError;
-use super::output::print_answer;
-use super::terminal::replace_control_characters;
 use crate::cli::{HolidaysArgs, OutputFormat};
+use crate::ctl::printing::confirmation::ask_to_continue;
+use crate::ctl::printing::output::print_answer;
+use crate::ctl::printing::terminal::replace_control_characters;
 use frontdesk_proto::v1;
 use frontdesk_runtime::text_file::read_text_file;
 use serde::Serialize;

@@ -1,53 +1,34 @@
 //! `frontdesk ctl`: inspects a running system through a gateway's API, and operates the
 //! cluster through the voters.
 
-mod accounts;
+pub(crate) mod access;
 mod api_calls;
-mod article_folder;
-mod article_front_matter;
-mod article_languages;
-mod article_paths;
-mod articles;
-mod assistant_tests;
-mod audit_log;
 mod backup;
 mod channels;
 mod cluster;
 mod configuration;
-mod confirmation;
-mod conversation_status;
-mod credentials;
 mod customers;
-mod debug_pages;
 mod error;
-mod explain;
-mod export;
 mod health_requests;
 mod holidays;
-mod import;
-mod import_jobs;
-mod import_sender;
-mod import_table;
-mod import_threads;
-mod output;
+pub(crate) mod inspect;
+pub(crate) mod integrations;
+pub(crate) mod knowledge;
+pub(crate) mod printing;
+pub(crate) mod sign_in;
 mod staffing;
-pub(crate) mod table;
-mod terminal;
-mod times;
-mod top;
-mod webhooks;
 
 pub(crate) use cluster::{VoterGroupConnection, activate_format_if_all_know_it, join_as_voter};
 pub(crate) use health_requests::request_health_listener;
 
 use crate::cli::{AgentsArgs, ConversationCommand, CtlArgs, CtlCommand, OutputFormat};
-use crate::sign_in::{fetch_staff_token, sign_out};
-use conversation_status::print_conversation_status;
+use crate::ctl::sign_in::{fetch_staff_token, sign_out};
 pub(crate) use error::CtlError;
 use frontdesk_client::ApiClient;
 use frontdesk_proto::v1::{ListAgentsRequest, ListQueuesRequest, RebuildIndexesRequest};
-use output::print_answer;
-pub(crate) use output::print_json;
+use inspect::conversation_status::print_conversation_status;
+use printing::output::print_answer;
+pub(crate) use printing::output::print_json;
 
 pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
     let CtlArgs { target, api_key_file, config, output, without_audit, command } = args;
@@ -63,9 +44,11 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
             return health_requests::show_or_change_log_levels(args, output).await;
         }
         CtlCommand::Debug(args) => {
-            return debug_pages::print_debug_page(args, config, output).await;
+            return inspect::debug_pages::print_debug_page(args, config, output).await;
         }
-        CtlCommand::Top(args) => return top::print_busiest_requesters(args, config, output).await,
+        CtlCommand::Top(args) => {
+            return inspect::top::print_busiest_requesters(args, config, output).await;
+        }
         CtlCommand::Conversation(ConversationCommand::Show { conversation, health_listener }) => {
             return print_conversation_status(&conversation, &health_listener, config, output)
                 .await;
@@ -109,37 +92,43 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         }
         CtlCommand::Agents(AgentsArgs { command: None }) => list_agents(api, output).await,
         CtlCommand::Agents(AgentsArgs { command: Some(command) }) => {
-            accounts::run_agents_command(api, output, &gateway, command).await
+            access::accounts::run_agents_command(api, output, &gateway, command).await
         }
-        CtlCommand::Bots(command) => credentials::run_bots_command(api, output, command).await,
+        CtlCommand::Bots(command) => {
+            access::credentials::run_bots_command(api, output, command).await
+        }
         CtlCommand::Identity(command) => {
-            credentials::run_identity_command(api, output, command).await
+            access::credentials::run_identity_command(api, output, command).await
         }
         CtlCommand::Channels(command) => channels::run_channels_command(api, output, command).await,
-        CtlCommand::Webhooks(command) => webhooks::run_webhooks_command(api, output, command).await,
+        CtlCommand::Webhooks(command) => {
+            integrations::webhooks::run_webhooks_command(api, output, command).await
+        }
         CtlCommand::Tests(command) => {
-            assistant_tests::run_tests_command(api, output, command).await
+            knowledge::assistant_tests::run_tests_command(api, output, command).await
         }
         CtlCommand::Imports(command) => {
-            import_jobs::run_imports_command(api, output, command).await
+            integrations::import_jobs::run_imports_command(api, output, command).await
         }
         CtlCommand::Queues => list_queues(api, output).await,
-        CtlCommand::Export { folder } => export::export_site(api, output, &folder).await,
+        CtlCommand::Export { folder } => {
+            integrations::export::export_site(api, output, &folder).await
+        }
         CtlCommand::Rebuild => rebuild_indexes(api, output).await,
         CtlCommand::Call { method, request } => {
             api_calls::call_by_name(api, &method, &request).await
         }
-        CtlCommand::Import(args) => import::import_file(api, output, &args).await,
+        CtlCommand::Import(args) => integrations::import::import_file(api, output, &args).await,
         CtlCommand::Apply(args) => configuration::apply_configuration_file(api, output, args).await,
         CtlCommand::Config(command) => {
             configuration::run_config_command(api, output, command).await
         }
-        CtlCommand::Audit(args) => audit_log::run_audit_command(api, output, args).await,
+        CtlCommand::Audit(args) => access::audit_log::run_audit_command(api, output, args).await,
         CtlCommand::Staffing(args) => {
             staffing::plan_staffing_for_measured_load(api, output, args).await
         }
         CtlCommand::Explain { conversation } => {
-            explain::explain_assignment(api, output, conversation).await
+            inspect::explain::explain_assignment(api, output, conversation).await
         }
     };
 
@@ -151,12 +140,12 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
 
 async fn list_agents(api: &ApiClient, output: OutputFormat) -> Result<(), CtlError> {
     let answer = api.call(ListAgentsRequest {}).await?;
-    print_answer(output, &answer, |answer| table::print_agents(&answer.agents))
+    print_answer(output, &answer, |answer| printing::table::print_agents(&answer.agents))
 }
 
 async fn list_queues(api: &ApiClient, output: OutputFormat) -> Result<(), CtlError> {
     let answer = api.call(ListQueuesRequest {}).await?;
-    print_answer(output, &answer, |answer| table::print_queues(&answer.queues))
+    print_answer(output, &answer, |answer| printing::table::print_queues(&answer.queues))
 }
 
 async fn rebuild_indexes(api: &ApiClient, output: OutputFormat) -> Result<(), CtlError> {

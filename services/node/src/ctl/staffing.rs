@@ -1,13 +1,14 @@
 //! `frontdesk ctl staffing`: calculates how many agents a load needs. The load is measured, or
 //! given on the command line.
 
+use super::ApiClient;
 use super::error::CtlError;
-use super::output::print_json;
-use super::times::{find_time_zone, parse_date_time_or_age};
-use super::{ApiClient, table};
 use crate::cli::{OutputFormat, StaffingArgs};
+use crate::ctl::printing::output::print_json;
+use crate::ctl::printing::table;
+use crate::ctl::printing::times::{find_time_zone, parse_date_time_or_age};
 use frontdesk_desk::{plan_expected_load, simulate_staffing_row};
-use frontdesk_desk_core::planning::staffing::WebsiteTraffic;
+use frontdesk_desk_core::reports::planning::staffing::WebsiteTraffic;
 use frontdesk_proto::v1::{ExpectedLoad, PlanStaffingRequest, StaffingEstimate, StaffingRow};
 use serde::Serialize;
 use std::time::Duration;

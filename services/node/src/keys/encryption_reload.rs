@@ -1,7 +1,7 @@
 //! Keeps a running process's encryption keys up to date, and reports which ones it has.
 
 use super::encryption::{EncryptionSettings, KeyStartError};
-use crate::clock::now;
+use crate::shared::clock::now;
 use frontdesk_desk_store::desk::{
     DeskDatabase, HeldKeys, KEY_REPORT_INTERVAL, KeyRotationError, UnreadableSecret,
 };

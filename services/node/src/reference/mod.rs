@@ -8,7 +8,7 @@ use crate::cli::{FrontdeskCli, ReferencePage};
 use crate::settings::FrontdeskSettings;
 use frontdesk_core::limits::{Counting, LIMITS, Limit, Resource};
 use frontdesk_core::size_limits::{SIZE_LIMITS, SizeLimit};
-use frontdesk_desk_core::site::schema::SITE_SCHEMA;
+use frontdesk_desk_core::sites::configuration::schema::SITE_SCHEMA;
 use frontdesk_desk_rpc::api_methods::SchemaError;
 use frontdesk_telemetry::metric_catalog::{self, Metric, MetricLabel};
 use schema_tables::{SchemaTables, description, table};

@@ -14,11 +14,11 @@ use frontdesk_conversation::access::ReadAuthority;
 use frontdesk_conversation::content::payment_cards::MaskCardNumbers as _;
 use frontdesk_conversation::tickets::ConversationReference;
 use frontdesk_conversation::{
-    AppliedCommand, Command, CommandOutcome, Conversation, ConversationSummary, EventBody,
+    AppliedCommand, Command, CommandError, CommandOutcome, Conversation, ConversationSummary,
+    EventBody,
 };
 use frontdesk_conversation_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest};
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
 use frontdesk_core::rejection;

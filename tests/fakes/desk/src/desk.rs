@@ -4,13 +4,19 @@ use crate::site::{PASSWORD, TestSite};
 use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::article_matcher::{SitePassages, StoredVector, VectorChange, VectorKey};
-use frontdesk_desk_core::audit::AuditEntry;
-use frontdesk_desk_core::identity::open_sign_ins::SignInId;
-use frontdesk_desk_core::inbox::{IndexedRow, ListChanges, ListCursor, ListedPhase, RowSlice};
-use frontdesk_desk_core::models::{ModelAccess, ModelCaller, ModelJob};
-use frontdesk_desk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
-use frontdesk_desk_core::virus_scans::FileVerdict;
+use frontdesk_desk_core::access::audit::AuditEntry;
+use frontdesk_desk_core::access::identity::open_sign_ins::SignInId;
+use frontdesk_desk_core::conversations::inbox::{
+    IndexedRow, ListChanges, ListCursor, ListedPhase, RowSlice,
+};
+use frontdesk_desk_core::conversations::virus_scans::FileVerdict;
+use frontdesk_desk_core::knowledge::article_matcher::{
+    SitePassages, StoredVector, VectorChange, VectorKey,
+};
+use frontdesk_desk_core::knowledge::models::{ModelAccess, ModelCaller, ModelJob};
+use frontdesk_desk_core::sites::configuration::{
+    AgentAccount, AttachmentRecord, AttachmentState, SiteConfig,
+};
 use frontdesk_desk_rpc::api_keys::{ApiKeyWithAccount, SentApiKey};
 use frontdesk_desk_rpc::checked_attachments::CheckedAttachment;
 use frontdesk_desk_rpc::desk::{AttachmentFilter, Desk};

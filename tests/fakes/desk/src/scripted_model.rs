@@ -4,7 +4,7 @@
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse as _, Response};
 use axum::{Json, Router, routing::post};
-use frontdesk_desk_core::models::ModelAccess;
+use frontdesk_desk_core::knowledge::models::ModelAccess;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use std::sync::Arc;

@@ -3,9 +3,8 @@
 use frontdesk_conversation::queue_config::QueueConfig;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::principal::UserRole;
-use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
-use frontdesk_fakes::test_agent_id;
-use frontdesk_fakes::{agent_id, demo_site, queue_id};
+use frontdesk_desk_core::sites::configuration::{AgentAccount, SiteConfig};
+use frontdesk_fakes::{agent_id, demo_site, queue_id, test_agent_id};
 use frontdesk_presence_core::AgentProfile;
 
 pub const SITE_KEY: &str = "pk_0123456789abcdef01234567";

@@ -4,7 +4,7 @@
 use crate::matcher::classifier::{Classifier, FeatureVector, softmax};
 use crate::matcher::letters::Vocabulary;
 use frontdesk_conversation::content::text::split_folded_words;
-use frontdesk_desk_core::assistant::{MessageClass, has_negation, is_topic_word};
+use frontdesk_desk_core::knowledge::assistant::{MessageClass, has_negation, is_topic_word};
 use std::collections::{HashMap, HashSet};
 
 /// Each line has a label and its phrases. A phrase is one clause.

@@ -18,7 +18,7 @@
 
 use super::clauses::{EXAMPLES, phrases_with_label};
 use super::phrases::{PhraseFinder, split_plain_words};
-use frontdesk_desk_core::assistant::{MessageClass, split_clauses};
+use frontdesk_desk_core::knowledge::assistant::{MessageClass, split_clauses};
 use std::ops::Range;
 use std::sync::LazyLock;
 

@@ -10,7 +10,7 @@ mod tests;
 
 use clauses::{Clause, ClauseClassifier, LABELS};
 use frontdesk_core::shortened::Shortened;
-use frontdesk_desk_core::assistant::{MessageClass, MessageReading, split_clauses};
+use frontdesk_desk_core::knowledge::assistant::{MessageClass, MessageReading, split_clauses};
 use std::sync::LazyLock;
 
 const MAX_READ_BYTES: usize = 2_000;

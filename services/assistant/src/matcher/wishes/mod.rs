@@ -15,7 +15,7 @@ use super::classifier::{FeatureVector, normalize};
 use super::letters::Vocabulary;
 use super::meanings::Embedding;
 use frontdesk_conversation::content::text::split_folded_words;
-use frontdesk_desk_core::assistant::is_topic_word;
+use frontdesk_desk_core::knowledge::assistant::is_topic_word;
 use std::collections::{HashMap, HashSet};
 
 /// All of these are cosines. Even an unrelated message has a nearest example.

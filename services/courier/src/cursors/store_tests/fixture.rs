@@ -2,7 +2,7 @@
 
 use crate::cursors::positions::ShardClaim;
 use crate::cursors::records::{CursorKey, SubscriberCursor, UnfinishedReplay};
-use crate::store::CourierStore;
+use crate::shared::store::CourierStore;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::time::Timestamp;

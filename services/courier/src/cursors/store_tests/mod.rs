@@ -8,7 +8,7 @@ use super::records::{
     SubscriberCursor, SubscriberDelays, UnfinishedReplay,
 };
 use super::store::{ROWS_PER_STEP, TABLES};
-use crate::store::CourierTestStore;
+use crate::shared::store::CourierTestStore;
 use fixture::{CursorTable, NAME, due_cursor, failed_cursor, finished_cursor, time};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Seq;

@@ -2,7 +2,7 @@
 
 use super::fixture::{CursorTable, due_cursor, finished_cursor, time};
 use crate::cursors::positions::{ClaimError, ShardClaim, ShardEpochs, ShardGroup, StreamPosition};
-use crate::store::{CourierStore, CourierTestStore};
+use crate::shared::store::{CourierStore, CourierTestStore};
 use frontdesk_conversation::commit_log::{LogMark, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;

@@ -5,10 +5,10 @@
 
 use super::recorder::Recorder;
 use crate::CourierContext;
+use crate::channels::email::incoming::link_tests::build_context;
 use crate::cursors::records::SubscriberCursor;
-use crate::email::incoming::link_tests::build_context;
 use crate::follow::{CourierJob, Follower, Subscriber};
-use crate::store::CourierStore;
+use crate::shared::store::CourierStore;
 use async_trait::async_trait;
 use frontdesk_conversation::commit_log::{CommitKind, LogEntry};
 use frontdesk_conversation::{Command, Event, StartRequest};
@@ -18,7 +18,7 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq, SiteId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_desk_fakes::{FakeRoles, TestSite};
 use frontdesk_fakes::{
     Fault, TestClock, at_second, conversation_id, demo_site, new_message, start_request,

@@ -7,7 +7,7 @@ use crate::follow::{BatchOutcome, EventBatch, NextCall};
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::Millis;
-use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_core::team::health::HealthSubject;
 use std::time::Duration;
 
 fn retry_after(batch: &EventBatch, seconds: u64) -> NextCall {

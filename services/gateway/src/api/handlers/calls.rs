@@ -6,9 +6,8 @@ use super::table::GatewayHandlers;
 use crate::api::calls::{Call, PublicCall};
 use frontdesk_conversation::Disclosure;
 use frontdesk_core::limits::Resource;
-use frontdesk_core::problem;
-use frontdesk_core::rejection;
-use frontdesk_desk_core::identity::open_sign_ins::TokenOrigin;
+use frontdesk_core::{problem, rejection};
+use frontdesk_desk_core::access::identity::open_sign_ins::TokenOrigin;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 

@@ -11,16 +11,14 @@ use frontdesk_conversation::access::SystemRight;
 use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_conversation::content::payment_cards::mask_card_numbers;
 use frontdesk_conversation::{
-    Attachment, Command, CommandEnvelope, CommandOutcome, MessageSource, check_subject,
+    Attachment, Command, CommandEnvelope, CommandError, CommandOutcome, MessageSource,
+    check_subject,
 };
 use frontdesk_conversation_proto::{field_values_from_proto, snooze_request_from_proto};
-use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Origin};
-use frontdesk_core::problem;
-use frontdesk_core::rejection;
-use frontdesk_core::size_limits;
-use frontdesk_desk_core::audit::{AuditAction, recipient_domains};
+use frontdesk_core::{problem, rejection, size_limits};
+use frontdesk_desk_core::access::audit::{AuditAction, recipient_domains};
 use frontdesk_proto::client_errors::error_to_client_error;
 use frontdesk_proto::convert::{timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1::{self, batch_update_conversations_request::Change};

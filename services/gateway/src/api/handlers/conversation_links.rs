@@ -16,7 +16,7 @@ use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Millis;
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::access::audit::AuditAction;
 use frontdesk_desk_rpc::api_keys::encode_hex;
 use frontdesk_desk_rpc::link_secret::is_link_for_address;
 use frontdesk_proto::v1;

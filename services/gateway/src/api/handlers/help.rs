@@ -4,9 +4,9 @@ use super::table::GatewayHandlers;
 use crate::api::calls::PublicCall;
 use crate::pages::help::HelpVisit;
 use frontdesk_core::shortened::Shortened;
-use frontdesk_desk_core::articles::render_article;
-use frontdesk_desk_core::help::{ArticleLink, HelpQuery, article_url};
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::knowledge::articles::render_article;
+use frontdesk_desk_core::knowledge::help::{ArticleLink, HelpQuery, article_url};
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 

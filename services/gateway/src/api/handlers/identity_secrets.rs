@@ -6,7 +6,7 @@ use crate::api::calls::Call;
 use crate::api::state::ApiState;
 use crate::identity::identity_secrets::derive_identity_secret;
 use frontdesk_core::time::Millis;
-use frontdesk_desk_core::identity::sign_in_settings::IdentitySecretRecord;
+use frontdesk_desk_core::access::identity::sign_in_settings::IdentitySecretRecord;
 use frontdesk_desk_rpc::api_keys::encode_hex;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;

@@ -13,7 +13,7 @@ use crate::identity::sign_in::{
 };
 use crate::pages::mailbox::parse_email_address;
 use frontdesk_core::limits::{Requester, Resource};
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::access::audit::AuditAction;
 use frontdesk_desk_rpc::api_keys::hash_secret;
 use frontdesk_desk_rpc::convert::password_link_to_proto;
 use frontdesk_desk_rpc::outgoing_email::PasswordLinkEmail;

@@ -5,7 +5,7 @@ use crate::api::calls::Call;
 use frontdesk_conversation::automation::queue_routes::{VisitContext, choose_route};
 use frontdesk_conversation_proto::{agent_view_to_agent_state, participant_to_proto};
 use frontdesk_core::principal::ReadableQueues;
-use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_core::sites::configuration::AgentAccount;
 use frontdesk_desk_rpc::convert::{queue_view_to_proto, routing_explanation_to_proto};
 use frontdesk_proto::convert::{timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;

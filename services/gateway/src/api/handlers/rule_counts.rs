@@ -7,7 +7,7 @@ use crate::api::state::ApiState;
 use frontdesk_conversation::automation::rules::counts::goals::GoalReport;
 use frontdesk_conversation::automation::rules::counts::{CountedStep, RuleCount, RuleCountKey};
 use frontdesk_core::limits::Resource;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 

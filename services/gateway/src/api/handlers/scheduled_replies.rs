@@ -11,7 +11,7 @@ use frontdesk_conversation::{Command, ReplyContent, SendTime};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Millis;
-use frontdesk_desk_core::audit::{AuditAction, recipient_domains};
+use frontdesk_desk_core::access::audit::{AuditAction, recipient_domains};
 use frontdesk_desk_rpc::merged_groups::MergedGroup;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;

@@ -10,7 +10,7 @@ use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::limits::{LoadTestPass, Resource};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::identity::page_origins::PageOrigin;
+use frontdesk_desk_core::access::identity::page_origins::PageOrigin;
 use frontdesk_desk_rpc::sign_in::SignInTimeAndAddress;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;

@@ -10,8 +10,8 @@ use frontdesk_conversation::{ConversationSummary, DeliveryContent, Event, EventB
 use frontdesk_conversation_proto::{event_from_proto, summary_to_conversation_state};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Audience, ParticipantKind};
-use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
-use frontdesk_desk_core::virus_scans::FileVerdict;
+use frontdesk_desk_core::conversations::virus_scans::FileVerdict;
+use frontdesk_desk_core::sites::configuration::{AttachmentRecord, AttachmentState};
 use frontdesk_desk_rpc::desk::{AttachmentFilter, find_attachment_patiently};
 use frontdesk_proto::v1::{self, ExportCustomerPage};
 use frontdesk_rpc::ApiError;

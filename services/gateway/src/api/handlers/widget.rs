@@ -10,7 +10,7 @@ use frontdesk_conversation::automation::queue_routes::{VisitContext, choose_rout
 use frontdesk_conversation::opening_hours::OpeningState;
 use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::VisitorId;
-use frontdesk_desk_core::page_input::PageInputCorrector;
+use frontdesk_desk_core::conversations::page_input::PageInputCorrector;
 use frontdesk_presence_core::AgentStatus;
 use frontdesk_proto::convert::{millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;

@@ -11,10 +11,10 @@ use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::ids::{AuditId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::shortened::Shortened;
-use frontdesk_desk_core::audit::{
+use frontdesk_desk_core::access::audit::{
     AuditAction, AuditAuthor, AuditEntry, AuditFrequency, MAX_DETAILS_BYTES,
 };
-use frontdesk_desk_core::site::queue_limit::is_uninvolved_agent;
+use frontdesk_desk_core::sites::configuration::queue_limit::is_uninvolved_agent;
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::metric_catalog;
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 
 use crate::testing::{GatewayFixture, TestClient, with_token};
 use frontdesk_core::principal::UserRole;
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::access::audit::AuditAction;
 use frontdesk_desk_fakes::test_supervisor_id;
 use frontdesk_fakes::test_agent_id;
 use frontdesk_proto::v1::conversation_service_client::ConversationServiceClient;

@@ -7,7 +7,7 @@ use frontdesk_conversation::MAX_NAME_CHARS;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::identity::oidc_identity::{
+use frontdesk_desk_core::access::identity::oidc_identity::{
     AccountProof, OidcIdentity, ProviderEmailTrust,
 };
 use frontdesk_desk_rpc::sign_in::ProviderSignIn;

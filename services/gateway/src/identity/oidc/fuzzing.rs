@@ -12,7 +12,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_conversation::MAX_NAME_CHARS;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::identity::oidc_identity::OidcIdentity;
+use frontdesk_desk_core::access::identity::oidc_identity::OidcIdentity;
 use jsonwebtoken::jwk::Jwk;
 use ring::signature::{Ed25519KeyPair, KeyPair as _};
 use serde_json::{Map, Value, json};

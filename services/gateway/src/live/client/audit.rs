@@ -6,7 +6,7 @@ use crate::identity::audit::{
 };
 use frontdesk_conversation::ConversationSummary;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::access::audit::AuditAction;
 use frontdesk_rpc::ApiError;
 use serde_json::Value;
 

@@ -1,7 +1,7 @@
 //! Remembers which accesses the audit log already has, so that a connection records each only once.
 
 use frontdesk_core::ids::ConversationId;
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::access::audit::AuditAction;
 use parking_lot::Mutex;
 use std::collections::HashSet;
 

@@ -30,7 +30,7 @@ use frontdesk_core::ids::{ConnectionId, ConversationId};
 use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_desk_core::access::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_desk_rpc::api_keys::API_KEY_PREFIX;
 use frontdesk_desk_rpc::convert::consent::consent_text_to_proto;
 use frontdesk_presence_core::{AgentProfile, AgentView};

@@ -11,7 +11,7 @@ use crate::live::registry::reader_cursor::ReaderCursor;
 use crate::live::state::LiveState;
 use frontdesk_conversation_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest};
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::access::audit::AuditAction;
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::{LogLimit, metric_catalog};
 use futures::stream::{StreamExt as _, iter};

@@ -2,7 +2,7 @@
 //! because an index forgets a resolved conversation, so an older row would bring it back.
 
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_desk_core::inbox::ListIndex;
+use frontdesk_desk_core::conversations::inbox::ListIndex;
 use frontdesk_desk_rpc::written_rows::{WrittenEntry, WrittenRows};
 use frontdesk_proto::internal::ListDelivery;
 use std::collections::BTreeMap;

@@ -9,7 +9,7 @@ use crate::testing::{GatewayFixture, new_reader, system_time};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::inbox::{IndexedRow, ListChanges, ListedPhase};
+use frontdesk_desk_core::conversations::inbox::{IndexedRow, ListChanges, ListedPhase};
 use frontdesk_desk_rpc::desk_api::ListEntry;
 use frontdesk_desk_rpc::written_rows::{WrittenEntry, WrittenRows};
 use frontdesk_fakes::{conversation_id, demo_site, test_agent_id, test_gateway_id};

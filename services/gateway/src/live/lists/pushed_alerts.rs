@@ -2,7 +2,9 @@
 
 use super::reader_access::ReaderAccess;
 use super::sent_rows::SentRows;
-use frontdesk_desk_core::inbox::{ListIndex, MAX_COUNTED_ALERTS, MAX_LISTED_ALERTS, OpenList};
+use frontdesk_desk_core::conversations::inbox::{
+    ListIndex, MAX_COUNTED_ALERTS, MAX_LISTED_ALERTS, OpenList,
+};
 use frontdesk_desk_rpc::list_requests::alert_to_proto;
 use frontdesk_proto::v1;
 

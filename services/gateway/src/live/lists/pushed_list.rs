@@ -6,7 +6,9 @@ use super::reader_access::ReaderAccess;
 use super::sent_rows::SentRows;
 use crate::live::frames::outbox::{FrameDurability, Outbox};
 use frontdesk_core::ids::AgentId;
-use frontdesk_desk_core::inbox::{DEFAULT_LIST_SIZE, ListIndex, OpenList, RankedRow};
+use frontdesk_desk_core::conversations::inbox::{
+    DEFAULT_LIST_SIZE, ListIndex, OpenList, RankedRow,
+};
 use frontdesk_desk_rpc::list_requests::format_list_token;
 use frontdesk_proto::v1;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! The views of one connection, and their counts.
 
 use super::reader_access::ReaderAccess;
-use frontdesk_desk_core::inbox::{ListIndex, OpenList};
+use frontdesk_desk_core::conversations::inbox::{ListIndex, OpenList};
 use frontdesk_proto::v1;
 
 #[derive(Default)]

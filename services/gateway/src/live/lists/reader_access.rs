@@ -1,10 +1,10 @@
 //! The settings that decide which rows a connection gets. Its lists are opened again when they change.
 
 use frontdesk_core::principal::{Principal, ReadableQueues};
-use frontdesk_desk_core::inbox::{
+use frontdesk_desk_core::conversations::inbox::{
     AlertReader, InboxFilter, InboxReader, ListAudience, ListIndex, OpenList,
 };
-use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_core::sites::configuration::{AgentAccount, SiteConfig};
 use frontdesk_desk_rpc::list_requests::{
     check_lasting_query, parse_list_filter, sorting_from_proto,
 };

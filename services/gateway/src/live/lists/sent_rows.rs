@@ -1,7 +1,7 @@
 //! The rows of one list as its client has them. It keeps hashes, and never their content.
 
 use frontdesk_core::ids::ConversationId;
-use frontdesk_desk_core::inbox::RankedRow;
+use frontdesk_desk_core::conversations::inbox::RankedRow;
 use std::collections::BTreeMap;
 
 #[derive(Default)]

@@ -9,7 +9,7 @@ use crate::live::watchers::inbox_watches::InboxWatch;
 use crate::testing::new_reader;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::UserRole;
-use frontdesk_desk_core::inbox::{IndexedRow, ListChanges, ListIndex, ListedPhase};
+use frontdesk_desk_core::conversations::inbox::{IndexedRow, ListChanges, ListIndex, ListedPhase};
 use frontdesk_desk_fakes::TestSite;
 use frontdesk_desk_rpc::desk_api::ListEntry;
 use frontdesk_fakes::{agent_id, conversation_id};

@@ -146,8 +146,8 @@ mod tests {
     };
     use frontdesk_core::principal::UserRole;
     use frontdesk_core::time::Millis;
-    use frontdesk_desk_core::identity::open_sign_ins::SignInId;
-    use frontdesk_desk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
+    use frontdesk_desk_core::access::identity::open_sign_ins::SignInId;
+    use frontdesk_desk_core::access::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
     use frontdesk_fakes::test_agent_id;
     use frontdesk_proto::v1::RefreshToken;
     use frontdesk_proto::v1::client_frame::Request;

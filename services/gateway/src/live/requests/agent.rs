@@ -15,7 +15,7 @@ use frontdesk_conversation_proto::{
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId};
 use frontdesk_core::limits::start_throttle::TimedRequest;
 use frontdesk_core::size_limits;
-use frontdesk_desk_core::team_roster::{NameQuery, TeamRoster};
+use frontdesk_desk_core::team::team_roster::{NameQuery, TeamRoster};
 use frontdesk_presence_core::AgentStatus;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;

@@ -17,7 +17,7 @@ use frontdesk_conversation_rpc::api::sessions::{ConversationFilter, EventPageQue
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::UserRole;
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::access::audit::AuditAction;
 use frontdesk_desk_rpc::desk_api::resolve_page_limit;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;

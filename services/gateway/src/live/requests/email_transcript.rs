@@ -13,8 +13,10 @@ use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Audience, Origin, UserRole};
 use frontdesk_core::rejection;
-use frontdesk_desk_core::audit::{AuditAction, recipient_domains};
-use frontdesk_desk_core::email::transcript::{decide_transcript_request, transcript_recipient};
+use frontdesk_desk_core::access::audit::{AuditAction, recipient_domains};
+use frontdesk_desk_core::channels::email::transcript::{
+    decide_transcript_request, transcript_recipient,
+};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 use serde_json::json;

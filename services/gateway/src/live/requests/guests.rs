@@ -13,7 +13,7 @@ use frontdesk_conversation_proto::{build_invitation_push, build_mention_push};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq};
 use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_core::size_limits;
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::access::audit::AuditAction;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use futures::FutureExt as _;
 use serde_json::json;

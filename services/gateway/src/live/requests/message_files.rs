@@ -7,8 +7,8 @@ use frontdesk_conversation::Attachment;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::size_limits;
-use frontdesk_desk_core::site::AttachmentState::{Sending, Sent, Uploaded};
-use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
+use frontdesk_desk_core::sites::configuration::AttachmentState::{Sending, Sent, Uploaded};
+use frontdesk_desk_core::sites::configuration::{AttachmentRecord, AttachmentState};
 use frontdesk_rpc::ApiError;
 
 /// The files of one message, each in the state in which it was found.

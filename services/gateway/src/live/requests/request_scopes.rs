@@ -6,7 +6,7 @@ use crate::identity::session_basis::{ConversationScope, SessionBasis, outside_li
 use crate::live::watchers::inbox_watches::asks_for_lists;
 use frontdesk_conversation::COLLABORATOR_REJECTION;
 use frontdesk_core::principal::UserRole;
-use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_desk_core::access::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_rpc::ApiError;
 
@@ -67,7 +67,7 @@ pub(super) fn address_change_by_link_error() -> ApiError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_desk_core::identity::sign_in_settings::ApiKeyId;
+    use frontdesk_desk_core::access::identity::sign_in_settings::ApiKeyId;
     use frontdesk_proto::v1::WatchInbox;
 
     #[test]

@@ -9,7 +9,7 @@ use crate::live::client::{ConnectedClient, audit};
 use frontdesk_conversation::Command;
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId};
 use frontdesk_core::size_limits;
-use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::access::audit::AuditAction;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use serde_json::{Value, json};

@@ -15,8 +15,8 @@ use frontdesk_conversation_rpc::api::queueing::{QueueKey, QueueView};
 use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::site::AgentAccount;
-use frontdesk_desk_core::team_roster::{NameQuery, SiteAccounts, TeamRoster};
+use frontdesk_desk_core::sites::configuration::AgentAccount;
+use frontdesk_desk_core::team::team_roster::{NameQuery, SiteAccounts, TeamRoster};
 use frontdesk_desk_fakes::TestSite;
 use frontdesk_desk_rpc::convert::queue_view_to_proto;
 use frontdesk_presence_core::{

@@ -4,7 +4,7 @@ use super::board_content::{SiteBoard, saturating_u32};
 use super::site_watchers::{SiteWatcher, SiteWatchers};
 use frontdesk_conversation_proto::agent_view_to_agent_state;
 use frontdesk_core::ids::AgentId;
-use frontdesk_desk_core::team_roster::NameQuery;
+use frontdesk_desk_core::team::team_roster::NameQuery;
 use frontdesk_presence_core::AgentView;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{self, server_frame::Frame};

@@ -17,7 +17,7 @@ use axum::middleware::from_fn_with_state;
 use axum::routing::{MethodRouter, post_service};
 use bytes::Bytes;
 use frontdesk_conversation::content::files::file_name::clean_file_name;
-use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_desk_core::access::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::method::StreamRequest as _;
 use frontdesk_proto::v1::attachment_service_server::{AttachmentService, AttachmentServiceServer};
 use frontdesk_proto::v1::{
@@ -167,7 +167,7 @@ fn chunks_to_messages(
 mod tests {
     use super::*;
     use crate::testing::{GatewayFixture, with_token};
-    use frontdesk_desk_core::site::AttachmentState;
+    use frontdesk_desk_core::sites::configuration::AttachmentState;
     use frontdesk_proto::v1::attachment_service_client::AttachmentServiceClient;
     use futures::TryStreamExt as _;
 

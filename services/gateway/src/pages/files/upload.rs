@@ -16,7 +16,9 @@ use frontdesk_conversation::content::files::draft_conversation_id;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::rejection;
-use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState, UNSENT_ATTACHMENT_LIFETIME};
+use frontdesk_desk_core::sites::configuration::{
+    AttachmentRecord, AttachmentState, UNSENT_ATTACHMENT_LIFETIME,
+};
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::traces;
 use futures::{StreamExt as _, stream};

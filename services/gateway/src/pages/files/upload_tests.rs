@@ -8,7 +8,7 @@ use bytes::Bytes;
 use frontdesk_conversation::Command;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
-use frontdesk_desk_core::site::AttachmentState;
+use frontdesk_desk_core::sites::configuration::AttachmentState;
 use frontdesk_proto::v1::{self, client_frame, server_frame::Frame};
 use futures::{StreamExt as _, stream};
 use std::time::Duration;

@@ -7,12 +7,12 @@ use axum::http::{StatusCode, header};
 use axum::response::{self, IntoResponse, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use frontdesk_desk_core::articles::render_article;
-use frontdesk_desk_core::help::{
+use frontdesk_desk_core::knowledge::articles::render_article;
+use frontdesk_desk_core::knowledge::help::{
     ArticleLink, CATEGORY_PAGE_SIZE, HelpContent, HelpQuery, HelpSection, article_url,
 };
-use frontdesk_desk_core::site::SiteConfig;
-use frontdesk_desk_core::site::widget::WidgetTheme;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
+use frontdesk_desk_core::sites::configuration::widget::WidgetTheme;
 use maud::{DOCTYPE, Html, html};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use ring::digest::{SHA256, digest};

@@ -1,6 +1,6 @@
 //! The parameters in the address of a help page.
 
-use frontdesk_desk_core::help::HelpQuery;
+use frontdesk_desk_core::knowledge::help::HelpQuery;
 use serde::Deserialize;
 
 #[derive(Default, Deserialize)]

@@ -19,8 +19,7 @@ use frontdesk_presence_core::skills::Skills;
 use frontdesk_proto::wire::enums::WireEnum as _;
 use frontdesk_proto::wire::error::ConvertError;
 use frontdesk_proto::wire::{MALFORMED, Wire, read_field};
-use frontdesk_proto::wire_values;
-use frontdesk_proto::{internal, v1, wire_required, wire_tuple, wire_wrapper};
+use frontdesk_proto::{internal, v1, wire_required, wire_tuple, wire_values, wire_wrapper};
 use std::sync::Arc;
 
 wire_values! {

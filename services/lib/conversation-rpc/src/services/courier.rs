@@ -5,10 +5,9 @@ use crate::api::courier::{Courier, PUSH_DEADLINE, PushedCommit, PushedEvent};
 use async_trait::async_trait;
 use frontdesk_proto::internal::courier_service_server::CourierService;
 use frontdesk_proto::{ApiError, internal};
-use frontdesk_rpc::call_meters;
 use frontdesk_rpc::grpc_service::{answer_unary_call, read_request};
 use frontdesk_rpc::wire::{wire_struct, wire_wrapper};
-use frontdesk_rpc::{WithDeadlines, with_deadline};
+use frontdesk_rpc::{WithDeadlines, call_meters, with_deadline};
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
 

@@ -7,11 +7,10 @@ use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_presence_core::NodeRole;
 use frontdesk_proto::internal;
 use frontdesk_proto::internal::queueing_service_server::QueueingService;
-use frontdesk_rpc::ClusterClient;
 use frontdesk_rpc::calls::{CallRoute, CallTarget};
-use frontdesk_rpc::grpc_service;
 use frontdesk_rpc::grpc_service::{answer_unary_call, read_request};
 use frontdesk_rpc::wire::{wire_struct, wire_wrapper};
+use frontdesk_rpc::{ClusterClient, grpc_service};
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
 

@@ -8,11 +8,10 @@ use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_presence_core::NodeRole;
 use frontdesk_proto::internal;
 use frontdesk_proto::internal::routing_service_server::RoutingService;
-use frontdesk_rpc::ClusterClient;
 use frontdesk_rpc::calls::CallRoute;
-use frontdesk_rpc::grpc_service;
 use frontdesk_rpc::grpc_service::{answer_unary_call, read_request};
 use frontdesk_rpc::wire::{wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper};
+use frontdesk_rpc::{ClusterClient, grpc_service};
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
 

@@ -10,7 +10,7 @@
 //! for the customer's confirmation and, if required, for an agent's approval. On a channel without
 //! buttons, the courier adds a link while the question leaves, whose secret is derived from the
 //! question's `seq`. Once the summary shows the action as confirmed, the courier calls the shop and
-//! reports the result (`services/courier/src/actions`). The idempotency key comes from the journal,
+//! reports the result (`services/courier/src/knowledge/actions`). The idempotency key comes from the journal,
 //! so a new courier repeats the call with the same key, and the shop can recognise it.
 //!
 //! The courier sends only an `ActionCall`. For a write, only `SiteAction::confirmed_call` makes

@@ -4,7 +4,7 @@
 //! Merged conversations form a group, but each member keeps its own journal, request, clocks and
 //! alerts. So when Ben answers in one member, something must tell the others. After each change of
 //! a linked conversation, the courier's subscriber `inbox` loads the summaries of all that are
-//! linked with it (`services/courier/src/inbox/linked_rows.rs`), and this module plans three
+//! linked with it (`services/courier/src/conversations/inbox/linked_rows.rs`), and this module plans three
 //! things:
 //!
 //! 1. It completes a link that only one side has (see `parts/links.rs`), and passes the answer to a

@@ -5,12 +5,12 @@ pub mod trials;
 use bytes::Bytes;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::rejection;
-use frontdesk_desk_core::article_matcher::{ArticleMatch, FoundSections};
-use frontdesk_desk_core::assistant::MessageReading;
-use frontdesk_desk_core::models::{
+use frontdesk_desk_core::knowledge::article_matcher::{ArticleMatch, FoundSections};
+use frontdesk_desk_core::knowledge::assistant::MessageReading;
+use frontdesk_desk_core::knowledge::models::{
     BuiltInModelStatus, ChatAnswer, ChatPrompt, ModelAccess, ModelJob,
 };
-use frontdesk_desk_core::sorted_questions::Accuracy;
+use frontdesk_desk_core::knowledge::sorted_questions::Accuracy;
 use frontdesk_presence_core::NodeRole;
 use frontdesk_rpc::calls::{CallRoute, CallTarget, JsonCallSender, RpcMethod, ToCluster};
 use frontdesk_rpc::{ApiError, role_calls};

@@ -4,8 +4,8 @@ use frontdesk_conversation_rpc::api::courier::any_courier_route;
 use frontdesk_rpc::calls::ToCluster;
 use frontdesk_rpc::role_calls;
 
-use frontdesk_desk_core::assistant_trial::{TrialReply, TrialScript};
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::knowledge::assistant_trial::{TrialReply, TrialScript};
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -2,7 +2,7 @@
 
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::language::InvalidLanguage;
-use frontdesk_desk_core::articles::{Article, ArticleText};
+use frontdesk_desk_core::knowledge::articles::{Article, ArticleText};
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 

@@ -1,6 +1,6 @@
 //! Converts the text to which a site asks its visitors to consent.
 
-use frontdesk_desk_core::site::privacy::ConsentText;
+use frontdesk_desk_core::sites::configuration::privacy::ConsentText;
 use frontdesk_proto::v1;
 
 /// Converts the text that visitors are asked to accept to protobuf.

@@ -1,9 +1,9 @@
 //! The records of customers and companies, for the staff.
 
 use frontdesk_conversation_proto::customer_address_to_proto;
-use frontdesk_desk_core::companies::CompanyRecord;
-use frontdesk_desk_core::content_version::content_version;
-use frontdesk_desk_core::customers::{CustomerAttribute, CustomerRecord};
+use frontdesk_desk_core::customers::companies::CompanyRecord;
+use frontdesk_desk_core::customers::records::{CustomerAttribute, CustomerRecord};
+use frontdesk_desk_core::shared::content_version::content_version;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::customer_attribute::Value;

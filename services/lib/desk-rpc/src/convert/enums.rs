@@ -1,8 +1,8 @@
 //! The desk's enums that the schema has under the same name. One table for each gives both
 //! directions, and the compiler checks that it lacks no variant of either side.
 
-use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
-use frontdesk_desk_core::notifications::NotificationKind;
+use frontdesk_desk_core::access::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_desk_core::team::notifications::NotificationKind;
 use frontdesk_proto::v1;
 
 macro_rules! convert_enum {

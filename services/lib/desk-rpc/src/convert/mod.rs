@@ -9,7 +9,7 @@ use crate::people::PasswordLinkWithAccount;
 use frontdesk_conversation_rpc::api::queueing::QueueView;
 use frontdesk_conversation_rpc::api::routing::RoutingExplanation;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::identity::password_link::LinkPurpose;
+use frontdesk_desk_core::access::identity::password_link::LinkPurpose;
 use frontdesk_presence_core::AgentView;
 use frontdesk_proto::convert::{millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;

@@ -1,6 +1,6 @@
 //! Counts and times the calls of models.
 
-use frontdesk_desk_core::models::ModelJob;
+use frontdesk_desk_core::knowledge::models::ModelJob;
 use frontdesk_runtime::outbound::OutboundError;
 use frontdesk_telemetry::metric_catalog;
 use tokio::time::Instant;

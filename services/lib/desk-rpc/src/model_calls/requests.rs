@@ -2,7 +2,7 @@
 //! reach an error.
 
 use frontdesk_core::shortened::Shortened;
-use frontdesk_desk_core::models::ModelAccess;
+use frontdesk_desk_core::knowledge::models::ModelAccess;
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError, read_limited_body};
 use reqwest::{Method, RequestBuilder, Response};
 use serde_json::Value;

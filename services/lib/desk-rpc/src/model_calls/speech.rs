@@ -2,7 +2,7 @@
 //! because a recording is too large for a call between roles.
 
 use super::requests::start_model_request;
-use frontdesk_desk_core::models::ModelAccess;
+use frontdesk_desk_core::knowledge::models::ModelAccess;
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
 use std::time::Duration;
 

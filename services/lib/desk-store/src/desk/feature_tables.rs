@@ -8,8 +8,8 @@ use crate::attachments::AttachmentStore;
 use frontdesk_conversation::tickets::ConversationReference;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::customers::CustomerRecord;
-use frontdesk_desk_core::site::privacy::RetentionPeriods;
+use frontdesk_desk_core::customers::records::CustomerRecord;
+use frontdesk_desk_core::sites::configuration::privacy::RetentionPeriods;
 use futures::future::BoxFuture;
 use std::collections::BTreeSet;
 

@@ -4,7 +4,7 @@
 use super::error::DeskStoreError;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_desk_core::search::{IndexEntry, IndexPosition, IndexQuery, Term};
+use frontdesk_desk_core::conversations::search::{IndexEntry, IndexPosition, IndexQuery, Term};
 use std::collections::BTreeMap;
 
 /// An entry that matches a query.

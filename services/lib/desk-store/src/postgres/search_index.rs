@@ -6,7 +6,9 @@ use crate::desk::DeskStoreError;
 use crate::desk::search_index::{IndexMatch, SearchIndexStore, name_index_mark};
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_desk_core::search::{IndexEntry, IndexPosition, IndexQuery, MatchFrequency, Term};
+use frontdesk_desk_core::conversations::search::{
+    IndexEntry, IndexPosition, IndexQuery, MatchFrequency, Term,
+};
 use frontdesk_store::postgres::connection_pool::QueryParams;
 use std::collections::BTreeMap;
 use tokio_postgres::Row;

@@ -7,7 +7,7 @@ use crate::desk::DeskStoreError;
 use crate::desk::search_index::{IndexMatch, SearchIndexStore, name_index_mark};
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_desk_core::search::{IndexEntry, IndexPosition, IndexQuery, Term};
+use frontdesk_desk_core::conversations::search::{IndexEntry, IndexPosition, IndexQuery, Term};
 use frontdesk_store::sqlite::database_file::{retry_wal_truncation, truncate_wal};
 use frontdesk_store::sqlite_step;
 use rusqlite::{Connection, OptionalExtension as _, params};

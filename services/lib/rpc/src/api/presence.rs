@@ -1,10 +1,9 @@
 //! The role `presence`: which agents are online and have free capacity. Its answers are
 //! linearizable. Each request becomes one command to the presence group.
 
-use crate::ApiError;
-use crate::call_meters;
 use crate::calls::{TracedMethod, trace_direct_call};
 use crate::deadline::{WithDeadlines, with_deadline};
+use crate::{ApiError, call_meters};
 use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId, NodeId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};

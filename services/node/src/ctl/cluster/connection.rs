@@ -1,9 +1,9 @@
 //! The connection through which a command reads the view of the voters and proposes actions.
 
-use crate::cluster_settings::load_cluster_tls;
 use crate::ctl::error::CtlError;
 use crate::settings::FrontdeskSettings;
-use frontdesk_desk_core::audit::AuditAction;
+use crate::settings::cluster_settings::load_cluster_tls;
+use frontdesk_desk_core::access::audit::AuditAction;
 use frontdesk_presence_core::{ClusterNode, PresenceAction, PresenceReply, node_name};
 use frontdesk_rpc::api::cluster_view::ClusterView;
 use frontdesk_rpc::api::voter::Voter as _;

@@ -4,7 +4,7 @@ use super::connection::VoterGroupConnection;
 use super::raft::{change_voters, fetch_raft_group_status, print_group_status};
 use super::{CtlError, set_voters};
 use crate::cli::{OutputFormat, RaftCommand};
-use crate::ctl::output::print_answer;
+use crate::ctl::printing::output::print_answer;
 use frontdesk_rpc::api::voter::MembershipChange;
 use serde_json::json;
 

@@ -7,10 +7,10 @@
 
 use super::CtlError;
 use super::connection::VoterGroupConnection;
-use crate::operator_identity::current_operator;
+use crate::shared::operator_identity::current_operator;
 use frontdesk_core::ids::AuditId;
 use frontdesk_core::shortened::Shortened;
-use frontdesk_desk_core::audit::{AuditAction, AuditEntry, MAX_SUBJECT_BYTES};
+use frontdesk_desk_core::access::audit::{AuditAction, AuditEntry, MAX_SUBJECT_BYTES};
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_desk_rpc::remote_desk::RemoteDesk;
 use frontdesk_presence_core::NodeRole;

@@ -3,9 +3,9 @@
 use super::CtlError;
 use super::connection::VoterGroupConnection;
 use crate::cli::OutputFormat;
-use crate::clock::now;
-use crate::ctl::output::print_answer;
-use crate::ctl::table;
+use crate::ctl::printing::output::print_answer;
+use crate::ctl::printing::table;
+use crate::shared::clock::now;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_presence_core::{AgentView, ReservationState};

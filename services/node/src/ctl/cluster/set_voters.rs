@@ -6,7 +6,7 @@ use super::CtlError;
 use super::connection::VoterGroupConnection;
 use super::raft::{change_voters, fetch_raft_group_status};
 use crate::cli::{OutputFormat, SetVotersArgs};
-use crate::ctl::output::print_json;
+use crate::ctl::printing::output::print_json;
 use frontdesk_rpc::api::voter::{MembershipChange, PresenceGroupStatus, VoterStatus};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};

@@ -27,19 +27,19 @@ const schemaReasons = findAll(errorSchema, /^ {2}ERROR_REASON_(\w+) = [1-9]/gm).
 /** No page meets the rejections in these files, so their general reason is enough. */
 const FILES_WITHOUT_PAGES = {
   "assistant/src/models/embeddings.rs": "between roles",
-  "courier/src/assistant/live_turn.rs": "between roles",
-  "courier/src/voice/mod.rs": "between roles",
+  "courier/src/knowledge/assistant/live_turn.rs": "between roles",
+  "courier/src/channels/voice/mod.rs": "between roles",
   "lib/rpc/src/cluster/membership.rs": "between roles",
   "sessions/src/erasure.rs": "between roles",
   "lib/rpc/src/api/presence.rs": "PresenceRejection has the wordings",
   "presence/src/raft/voter_calls.rs": "for ctl",
-  "desk/src/accounts/api.rs": "for API keys",
-  "desk/src/import/api.rs": "for an export of a newer version, which ctl imports",
-  "desk/src/sign_in/with_provider/mod.rs": "the gateway turns it into a SignInProblem",
+  "desk/src/access/accounts/api.rs": "for API keys",
+  "desk/src/integrations/import/api.rs": "for an export of a newer version, which ctl imports",
+  "desk/src/access/sign_in/with_provider/mod.rs": "the gateway turns it into a SignInProblem",
   "gateway/src/api/handlers/setup.rs": "for the load test",
   "gateway/src/identity/proof_of_work.rs": "the client solves the challenge by itself",
   "gateway/src/identity/sign_in.rs": "it names its reason itself",
-  "desk/src/conversations/mod.rs": "the callers of cannot_reach name the wordings",
+  "desk/src/conversations/creation/mod.rs": "the callers of cannot_reach name the wordings",
 };
 
 const declarations = sources

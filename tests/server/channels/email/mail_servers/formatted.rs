@@ -2,8 +2,7 @@
 
 use crate::server::channels::email::over_http::EmailPoster;
 use crate::server::channels::email::sample_emails::start_shop;
-use crate::server::channels::email::start_servers;
-use crate::server::channels::email::{Supervisor, compose_email};
+use crate::server::channels::email::{Supervisor, compose_email, start_servers};
 use crate::server::is_in_data_folder;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::ServerOptions;

@@ -3,8 +3,7 @@
 use crate::server::access::staff_accounts::call;
 use crate::server::channels::email::outgoing::{ReadEmail, start_server_with_document};
 use crate::server::channels::email::over_http::EmailPoster;
-use crate::server::channels::email::start_servers;
-use crate::server::channels::email::{ADA, Supervisor, compose_email};
+use crate::server::channels::email::{ADA, Supervisor, compose_email, start_servers};
 use crate::server::is_in_data_folder;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{ConversationPhase, SenderCheck, StartConversation};

@@ -1,9 +1,8 @@
 //! Replies that cannot reach their customer show in Health.
 
-use crate::server::channels::email::bracketed_value;
 use crate::server::channels::email::over_http::EmailPoster;
 use crate::server::channels::email::sample_emails::{read_sample, start_shop};
-use crate::server::channels::email::{ADA, SUPPORT, Supervisor, compose_email};
+use crate::server::channels::email::{ADA, SUPPORT, Supervisor, bracketed_value, compose_email};
 use crate::server::team::health::wait_for_health;
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::ServerOptions;

@@ -3,7 +3,7 @@
 use super::browser::{Browser, oidc_settings, sign_in, start_gateway_with};
 use super::provider::{EMAIL, HostileProvider};
 use axum::http::{Method, StatusCode};
-use frontdesk_desk_core::identity::oidc_identity::ProviderEmailTrust;
+use frontdesk_desk_core::access::identity::oidc_identity::ProviderEmailTrust;
 use frontdesk_fakes::test_agent_id;
 use serde_json::json;
 

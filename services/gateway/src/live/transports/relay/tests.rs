@@ -6,8 +6,10 @@ use crate::testing::{
     test_agent_id, text_message, with_token,
 };
 use frontdesk_core::visitor_ids::customer_visitor_id;
-use frontdesk_desk_core::audit::AuditAction;
-use frontdesk_desk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyRecord, ApiKeyScope};
+use frontdesk_desk_core::access::audit::AuditAction;
+use frontdesk_desk_core::access::identity::sign_in_settings::{
+    ApiKeyId, ApiKeyRecord, ApiKeyScope,
+};
 use frontdesk_desk_rpc::api_keys::hash_secret;
 use frontdesk_proto::v1::relay_service_client::RelayServiceClient;
 use frontdesk_proto::v1::{self, client_frame::Request, server_frame::Frame};

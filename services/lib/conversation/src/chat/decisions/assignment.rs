@@ -22,9 +22,8 @@ use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::{AgentId, OfferId, QueueId};
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::protocol_limits::{MAX_GUESTS, QUICK_REPLY_PATIENCE};
-use frontdesk_core::rejection;
-use frontdesk_core::size_limits;
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::{rejection, size_limits};
 use std::sync::Arc;
 
 pub(crate) fn decide_assignment_command(

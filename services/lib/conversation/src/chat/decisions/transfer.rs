@@ -6,9 +6,8 @@ use crate::chat::state::Conversation;
 use crate::chat::values::{QueuedReason, ReleasedReason, TransferTarget};
 use frontdesk_core::command_error::CommandError;
 use frontdesk_core::principal::Principal;
-use frontdesk_core::rejection;
-use frontdesk_core::size_limits;
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::{rejection, size_limits};
 use frontdesk_presence_core::skills::Skills;
 use std::sync::Arc;
 

@@ -10,8 +10,7 @@ use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::protocol_limits::MAX_GUESTS;
-use frontdesk_core::rejection;
-use frontdesk_core::size_limits;
+use frontdesk_core::{rejection, size_limits};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -19,9 +19,8 @@ use frontdesk_core::command_error::CommandError;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::protocol_limits::MAX_UNANSWERED_MESSAGES;
-use frontdesk_core::rejection;
-use frontdesk_core::size_limits;
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::{rejection, size_limits};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -5,7 +5,7 @@
 //! staff works on both as on one thread, while each customer still reads only their own.
 //!
 //! Each journal has its own writer, so no single commit can link the two. The desk therefore
-//! records the link in one and then in the other (`services/desk/src/corrections`), and the merge
+//! records the link in one and then in the other (`services/desk/src/conversations/corrections`), and the merge
 //! counts as soon as the first has it. If the desk crashes before that, there is no merge. If it
 //! crashes in between, the courier follows that first event like any other, sees a link that only
 //! one side has, and sends the missing command (`groups.rs`). Until then each conversation keeps

@@ -11,7 +11,7 @@ pub use lossy_proxy::LossyProxy;
 use crate::desk::{DeskDatabase, Schema};
 use crate::sqlite::desk::DESK_FILE_NAME;
 use frontdesk_conversation::queue_config::QueueConfig;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_store::conformance::sample_data::site_id;
 use frontdesk_store::postgres::PostgresSettings;
 use frontdesk_store::postgres::test_database::{create_empty_database, execute_sql};

@@ -5,7 +5,7 @@ use crate::desk::DeskDatabase;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::principal::{Principal, ReadableQueues, UserRole};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::search::{
+use frontdesk_desk_core::conversations::search::{
     EntryTerms, IndexEntry, IndexQuery, SearchFilter, SearchedState,
 };
 use frontdesk_store::conformance::sample_data::site_id;

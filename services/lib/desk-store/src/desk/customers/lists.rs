@@ -6,8 +6,8 @@ use crate::desk::error::StoreResult;
 use crate::sql;
 use frontdesk_core::ids::{CustomerId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::customers::CustomerRecord;
-use frontdesk_desk_core::search::{Term, terms_of_customer_query};
+use frontdesk_desk_core::conversations::search::{Term, terms_of_customer_query};
+use frontdesk_desk_core::customers::records::CustomerRecord;
 use uuid::Uuid;
 
 impl DeskDatabase {

@@ -14,8 +14,8 @@ use crate::sql;
 use frontdesk_conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{ConversationId, CustomerId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::customers::{AddressReleases, CustomerFacts, CustomerRecord};
-use frontdesk_desk_core::search::terms_of_customer;
+use frontdesk_desk_core::conversations::search::terms_of_customer;
+use frontdesk_desk_core::customers::records::{AddressReleases, CustomerFacts, CustomerRecord};
 use releases::insert_releases;
 use std::collections::BTreeMap;
 

@@ -9,7 +9,7 @@ use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::address_key;
-use frontdesk_desk_core::customers::{AddressReleases, CustomerRecord};
+use frontdesk_desk_core::customers::records::{AddressReleases, CustomerRecord};
 use uuid::Uuid;
 
 impl DeskDatabase {

@@ -4,7 +4,7 @@
 //! A mailbox or a webhook can stop working while everything else looks fine. So each feature
 //! reports every attempt to this one table, and three failures in a row mean "broken". A success
 //! costs one read. The page, the banner and `frontdesk doctor` all read the table, and once a
-//! minute one courier sets the metric and sends the notices (`services/courier/src/health`).
+//! minute one courier sets the metric and sends the notices (`services/courier/src/team/health`).
 //!
 //! Work that has stopped altogether cannot report its failure. So a backup, and each check of a
 //! site's courier, stores when its next success is due, and every reader counts an overdue entry as
@@ -23,8 +23,8 @@ use crate::sql;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk_core::expiry::Expiry;
-use frontdesk_desk_core::health::{
+use frontdesk_desk_core::team::expiry::Expiry;
+use frontdesk_desk_core::team::health::{
     FAILURES_UNTIL_BROKEN, HealthEntry, HealthSubject, ScheduledSuccess, clean_health_words,
     describe_bug,
 };

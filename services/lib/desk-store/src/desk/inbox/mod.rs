@@ -12,7 +12,7 @@ use super::{FeatureTables, PersonalData, Row, Statement, as_json, as_list, as_na
 use crate::sql;
 use frontdesk_core::ids::{CompanyId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::inbox::{
+use frontdesk_desk_core::conversations::inbox::{
     InboxRow, IndexedRow, LAST_SORT_VALUE, ListChanges, ListTerm, ListedPhase,
 };
 use frontdesk_runtime::changes::ChangeTopic;

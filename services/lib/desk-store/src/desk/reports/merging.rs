@@ -7,7 +7,7 @@ use crate::desk::error::{DeskStoreError, StoreResult, damaged_report_error};
 use crate::sql;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::statistics::{SHARE_SPAN, SUM_SPANS, SumPeriod, merge_cells};
+use frontdesk_desk_core::reports::statistics::{SHARE_SPAN, SUM_SPANS, SumPeriod, merge_cells};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 

@@ -29,7 +29,7 @@ use super::{FeatureTables, PersonalData, Row, Statement, as_list};
 use crate::sql;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::time::{Millis, TimeRange, Timestamp};
-use frontdesk_desk_core::statistics::{
+use frontdesk_desk_core::reports::statistics::{
     Dimension, SUM_SPANS, StatisticsTable, SumPeriod, SumSource, TagRename, apply_tag_renames,
     grouping_code, plan_reads, stored_groupings,
 };

@@ -4,9 +4,11 @@ use super::*;
 use crate::conformance::desk::TestDatabase;
 use frontdesk_conversation::{Event, EventBody, QueuedReason};
 use frontdesk_core::principal::Participant;
-use frontdesk_desk_core::site::SiteConfig;
-use frontdesk_desk_core::statistics::Dimension::{Agent, Day, HourOfDay, OnlyNew, Queue, Tag};
-use frontdesk_desk_core::statistics::FigureCounter;
+use frontdesk_desk_core::reports::statistics::Dimension::{
+    Agent, Day, HourOfDay, OnlyNew, Queue, Tag,
+};
+use frontdesk_desk_core::reports::statistics::FigureCounter;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_store::conformance::sample_data::site_id;
 
 crate::test_on_both_databases!(&[];

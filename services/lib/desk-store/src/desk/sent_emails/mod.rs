@@ -9,7 +9,7 @@ use super::{CustomerExport, DataErasure, ErasureTarget, FeatureTables, PersonalD
 use crate::sql;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::email::{
+use frontdesk_desk_core::channels::email::{
     EmailAddressHash, EmailClass, SENT_EMAIL_RETENTION, SentEmailCounts,
 };
 

@@ -5,7 +5,7 @@ use crate::desk::SentEmailRecord;
 use crate::desk::database::DeskDatabase;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::email::{EmailClass, SentEmailCounts};
+use frontdesk_desk_core::channels::email::{EmailClass, SentEmailCounts};
 use frontdesk_store::conformance::sample_data::site_id;
 use uuid::Uuid;
 

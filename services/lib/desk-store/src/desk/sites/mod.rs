@@ -10,7 +10,7 @@ use super::{FeatureTables, Row, Statement, as_json, as_list};
 use crate::sql;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_runtime::changes::{ChangeTopic, ChangedSites};
 use std::collections::BTreeSet;
 

@@ -6,7 +6,7 @@ use crate::desk::database::DeskDatabase;
 use crate::desk::error::DeskStoreError;
 use frontdesk_conversation::queue_config::QueueConfig;
 use frontdesk_core::time::Millis;
-use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_store::conformance::sample_data::site_id;
 use futures::future::join_all;
 

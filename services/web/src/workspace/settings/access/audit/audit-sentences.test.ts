@@ -6,7 +6,7 @@ import { AUDIT_ACTIONS } from "./texts";
 const declarations = import.meta.glob<string>(
   [
     "../../../../../../../proto/frontdesk/v1/*.proto",
-    "../../../../../../lib/desk-core/src/audit.rs",
+    "../../../../../../lib/desk-core/src/access/audit.rs",
   ],
   { eager: true, query: "?raw", import: "default" },
 );

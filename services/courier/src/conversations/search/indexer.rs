@@ -1,0 +1,182 @@
+//! The subscriber that writes the index. It reads only new events, and writes only new terms.
+
+use crate::CourierContext;
+use crate::follow::{
+    BatchOutcome, CallGroup, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+    WorkPlace,
+};
+use frontdesk_conversation::EventBody;
+use frontdesk_conversation::access::SystemRight;
+use frontdesk_conversation_proto::event_from_proto;
+use frontdesk_core::format::DataFormat;
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
+use frontdesk_core::principal::Audience;
+use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::conversations::search::{EntryTerms, IndexEntry, MAX_WORD_TERMS, Term};
+use frontdesk_macros::async_impl;
+use frontdesk_rpc::{ApiError, is_format_active};
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+const SUBSCRIBER_NAME: &str = "search";
+/// They share one commit.
+const CONVERSATIONS_AT_ONCE: usize = 128;
+/// A busy site always has a few conversations that wait for their turn.
+const MAX_PENDING_WHILE_COMPLETE: u32 = 100;
+/// A check costs three statements, and a large team searches several times a second.
+const CHECK_LIFETIME: Duration = Duration::from_secs(1);
+
+/// The index is rebuilt when it lacks the mark of this number. The index of version 0.1 has no mark
+/// with a number, and lacks emoji and joined codes. That version may write further such entries until
+/// format 2 is active, so the activation causes one more rebuild.
+fn current_edition() -> u32 {
+    if is_format_active(DataFormat::SECOND) { 2 } else { 1 }
+}
+
+pub(super) struct SearchIndexer {
+    context: CourierContext,
+    /// Belongs to one site, so each site has an indexer of its own.
+    group: CallGroup<IndexEntry>,
+    term_reads: CallGroup<ConversationId, Arc<BTreeMap<ConversationId, Vec<Term>>>>,
+    /// The sites whose index was complete lately, with the time of that check.
+    complete_sites: Mutex<BTreeMap<SiteId, Instant>>,
+}
+
+impl SearchIndexer {
+    pub(super) fn new(context: &CourierContext) -> Self {
+        Self {
+            context: context.clone(),
+            group: CallGroup::new(),
+            term_reads: CallGroup::new(),
+            complete_sites: Mutex::default(),
+        }
+    }
+
+    /// Existing entries stay until they are replaced, so searches keep working.
+    pub(super) async fn begin_rebuild(&self, site: &SiteId) -> Result<(), ApiError> {
+        self.context.cursors.replay_from(site, SUBSCRIBER_NAME, Timestamp::ZERO).await?;
+        self.complete_sites.lock().remove(site);
+        let index = self.context.store.search_index();
+        // Another process may not have heard of the activation yet.
+        for edition in 1..=current_edition() {
+            index.mark_site_as_indexed(site, edition).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn is_index_incomplete(&self, site: &SiteId) -> Result<bool, ApiError> {
+        if self.was_complete_lately(site) {
+            return Ok(false);
+        }
+
+        let checked_at = Instant::now();
+        match self.rebuild_if_lost(site).await {
+            // The courier does not follow a new site yet.
+            Err(ApiError::NotFound(_)) => return Ok(true),
+            result => result?,
+        }
+        let cursors = &self.context.cursors;
+        let is_incomplete = !cursors.has_caught_up(site, SUBSCRIBER_NAME).await?
+            || cursors.has_backlog(site, SUBSCRIBER_NAME, MAX_PENDING_WHILE_COMPLETE).await?;
+
+        if !is_incomplete {
+            self.complete_sites.lock().insert(site.clone(), checked_at);
+        }
+        Ok(is_incomplete)
+    }
+
+    fn was_complete_lately(&self, site: &SiteId) -> bool {
+        let mut sites = self.complete_sites.lock();
+        sites.retain(|_, checked_at| checked_at.elapsed() < CHECK_LIFETIME);
+        sites.contains_key(site)
+    }
+
+    /// The cursors may outlive the index, for example in a restored backup.
+    async fn rebuild_if_lost(&self, site: &SiteId) -> Result<(), ApiError> {
+        let index = self.context.store.search_index();
+        if index.is_site_indexed(site, current_edition()).await? {
+            return Ok(());
+        }
+        self.begin_rebuild(site).await
+    }
+
+    async fn load_terms(&self, site: &SiteId, id: ConversationId) -> Result<Vec<Term>, ApiError> {
+        let read_all = |ids: Vec<ConversationId>| async move {
+            let found = self.context.store.search_index().load_index_terms(site, ids).await?;
+            Ok(Arc::new(found))
+        };
+        let found = self.term_reads.join(id, id, read_all).await?;
+        Ok(found.get(&id).cloned().unwrap_or_default())
+    }
+
+    /// Returns whether the entry takes no further words.
+    async fn index_batch(&self, batch: &EventBatch) -> Result<bool, ApiError> {
+        let index = self.context.store.search_index();
+        let summary = &*batch.summary;
+        let site = &summary.site;
+        // The index cannot tell which words a removed message had, so the entry starts over.
+        let has_removal =
+            batch.events.iter().any(|event| matches!(event.body, EventBody::MessageRemoved { .. }));
+        if has_removal {
+            index.erase_index_entry(site, summary.id).await?;
+        }
+
+        let stored = match batch.cursor {
+            Seq::ZERO => Vec::new(),
+            _ => self.load_terms(site, summary.id).await?,
+        };
+        let mut terms = EntryTerms::from_stored_terms(site, &stored);
+        terms.add_summary(summary);
+
+        let mut next_page = has_removal.then_some(Seq::ZERO);
+        while let Some(after) = next_page.filter(|after| *after < batch.cursor) {
+            let sessions = &self.context.sessions;
+            let page = sessions
+                .scan_event_page(summary.id, Audience::Internal, after, SystemRight::Indexing)
+                .await?;
+            let events = page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO));
+            events.for_each(|event| terms.add_event(&event));
+            next_page = page.next_page;
+        }
+
+        batch.events.iter().for_each(|event| terms.add_event(event));
+        let entry = terms.into_entry(summary.id, summary.started_at);
+        let is_full = entry.terms.len() >= MAX_WORD_TERMS;
+        if entry.terms == stored {
+            return Ok(is_full);
+        }
+
+        let write_all = |entries: Vec<IndexEntry>| async move {
+            self.rebuild_if_lost(site).await?;
+            Ok(index.put_index_entries(site, entries).await?)
+        };
+        self.group.join(summary.id, entry, write_all).await.map(|()| is_full)
+    }
+}
+
+#[async_impl]
+impl Subscriber for SearchIndexer {
+    fn profile(&self) -> SubscriberProfile {
+        SubscriberProfile {
+            name: SUBSCRIBER_NAME.to_owned(),
+            kind: SUBSCRIBER_NAME,
+            pace: Pace::ForSearch,
+            runs_in: WorkPlace::ConversationOwner,
+            start: SubscriberStart::Beginning,
+            max_concurrency: CONVERSATIONS_AT_ONCE,
+        }
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        if batch.summary.erased {
+            return BatchOutcome::done(batch);
+        }
+        match self.index_batch(batch).await {
+            Ok(true) => BatchOutcome::skipping_plain_messages(batch),
+            result => BatchOutcome::done_or_retried(batch, result.map(drop)),
+        }
+    }
+}

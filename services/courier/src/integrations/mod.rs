@@ -1,0 +1,4 @@
+//! Integrations: webhooks and imports.
+
+pub(crate) mod import;
+pub(crate) mod webhooks;

@@ -1,0 +1,18 @@
+//! The API keys of bots. A key must never sign in to the account of a person.
+
+pub(crate) mod access_kind;
+mod api;
+mod key_check;
+pub(crate) mod last_use;
+
+pub(crate) use key_check::{ApiKeys, unknown_key_error};
+
+use crate::shared::feature::Feature;
+use frontdesk_desk_store::desk::FeatureTables;
+use frontdesk_store::schema;
+
+pub(crate) const FEATURE: Feature<ApiKeys> = Feature {
+    tables: FeatureTables { schema: Some(schema!("api_keys")), personal_data: &[] },
+    handlers: &[api::add_handlers],
+    jobs: &[],
+};

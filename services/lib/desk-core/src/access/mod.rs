@@ -1,0 +1,4 @@
+//! Access: identities and the audit log.
+
+pub mod audit;
+pub mod identity;

@@ -1,0 +1,4 @@
+//! Integrations: webhooks and imports.
+
+pub mod import_jobs;
+pub mod webhooks;

@@ -1,0 +1,4 @@
+//! Sites: their settings and images.
+
+pub mod configuration;
+pub mod images;

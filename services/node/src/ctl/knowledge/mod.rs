@@ -1,0 +1,8 @@
+//! The commands for articles and the assistant.
+
+pub(crate) mod article_folder;
+pub(crate) mod article_front_matter;
+pub(crate) mod article_languages;
+pub(crate) mod article_paths;
+pub(crate) mod articles;
+pub(crate) mod assistant_tests;
