@@ -8,7 +8,7 @@ use frontdesk_desk_core::sites::configuration::domain_grants::{DomainGrant, Doma
 use std::collections::HashSet;
 
 #[derive(Debug, Default)]
-pub(in crate::sites::configuration) struct TakenEmailAddresses {
+pub(crate) struct TakenEmailAddresses {
     /// Other sites receive emails or bounces there. Without plus tags.
     addresses: HashSet<EmailAddress>,
     /// The site's own addresses that need no server of the operator, such as one at Gmail.
