@@ -9,28 +9,24 @@ const DEFINING_FILES: [&str; 2] = ["core/src/addresses.rs", "core/src/visitor_id
 const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
     (
         ".verify_by_staff(",
-        &[
-            "customers/edits.rs",
-            "desk/src/conversations/creation/mod.rs",
-            "conversation/parts/readers.rs",
-        ],
+        &["records/edits.rs", "desk/src/conversations/creation/mod.rs", "chat/parts/readers.rs"],
     ),
     (
         "CustomerAddress::of_sender(",
-        &["channels/senders.rs", "parsing/email_identity.rs", "conversation/values/messages.rs"],
+        &["messengers/senders.rs", "parsing/email_identity.rs", "chat/values/messages.rs"],
     ),
     (
         "::from_stored_verification(",
         &[
-            "conversation/parts/correspondents.rs",
-            "conversation/values/customer.rs",
+            "chat/parts/correspondents.rs",
+            "chat/values/customer.rs",
             "services/lib/conversation-proto/src/wire/irregular.rs",
         ],
     ),
     (
         ".owner_id(",
         &[
-            "channels/senders.rs",
+            "messengers/senders.rs",
             "desk/src/access/blocks/mod.rs",
             "desk/customers/releases.rs",
             "desk-core/src/customers/records/",

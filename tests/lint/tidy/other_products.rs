@@ -25,8 +25,8 @@ const FURTHER_PAGES: [(&str, &str); 4] = [
 
 /// Each page, with the file of its presets and the code that precedes a preset's name.
 const PRESETS: [(&str, &str, &str); 2] = [
-    ("start/connect-a-mailbox.md", "mailboxes/providers.ts", "rovider(\""),
-    ("assistant/models.md", "models/presets.ts", "name: \""),
+    ("start/connect-a-mailbox.md", "channels/mailboxes/providers.ts", "rovider(\""),
+    ("assistant/models.md", "knowledge/models/presets.ts", "name: \""),
 ];
 
 fn is_mark(paragraph: &str) -> bool {

@@ -3,6 +3,7 @@
 
 pub(crate) mod access;
 mod api_calls;
+pub(crate) mod assistant_tests;
 mod backup;
 mod channels;
 mod cluster;
@@ -105,7 +106,7 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
             integrations::webhooks::run_webhooks_command(api, output, command).await
         }
         CtlCommand::Tests(command) => {
-            knowledge::assistant_tests::run_tests_command(api, output, command).await
+            assistant_tests::run_tests_command(api, output, command).await
         }
         CtlCommand::Imports(command) => {
             integrations::import_jobs::run_imports_command(api, output, command).await

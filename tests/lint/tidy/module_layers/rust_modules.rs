@@ -180,6 +180,7 @@ impl<'a> CrateReader<'a> {
             let is_called =
                 matches!(rest, [Group(group), ..] if group.delimiter() == Delimiter::Parenthesis);
             match before {
+                [.., Word(keyword)] if keyword == "fn" => {}
                 [.., receiver, Punct(dot)] if dot.as_char() == '.' && segments.len() == 1 => {
                     if is_called {
                         let is_on_self = matches!(receiver, Word(name) if name == "self");
@@ -308,6 +309,9 @@ impl Visit<'_> for CrateReader<'_> {
     }
 
     fn visit_expr_method_call(&mut self, call: &syn::ExprMethodCall) {
+        if is_test_only(&call.attrs) {
+            return;
+        }
         let is_on_self = matches!(&*call.receiver, Expr::Path(name) if name.path.is_ident("self"));
         self.read_method_call(&call.method, is_on_self);
         visit::visit_expr_method_call(self, call);

@@ -65,6 +65,7 @@ fn tests_comments_and_texts_do_not_count() {
         "// crate::high\n/* crate::high */",
         r##"f!("\" crate::high", r#"" crate::high"#);"##,
         "#[cfg(test)] use crate::{low, high};",
+        "fn f() { #[cfg(test)] crate::high::ALL.clear(); }",
         "#[cfg(test)] fn f<A, B>() { crate::high::g() }",
         "#[cfg(test)] mod tests { fn f() { '}'; } use crate::high; }",
     ] {

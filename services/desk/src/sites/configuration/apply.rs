@@ -16,14 +16,14 @@ use crate::shared::error::DeskError;
 use crate::shared::site_records::site_change_audit_entry;
 use crate::sites::config_history::store::{ConfigChange, StoredConfigVersion};
 use crate::sites::configuration::documents::document_base::DocumentBase;
-use crate::sites::configuration::documents::read_document::{
-    CheckedDocument, accounts_of_document, read_document,
-};
 use crate::sites::configuration::outcome::{
     ApplyOptions, ApplySiteConfigResult, Consequence, ConsequenceKind, CreatedAccountWithPassword,
     DocumentSource, SiteConfigProblem,
 };
-use crate::sites::configuration::renames::renamed_choices::describe_renamed_choices;
+use crate::sites::configuration::read_document::{
+    CheckedDocument, accounts_of_document, read_document,
+};
+use crate::sites::configuration::renamed_choices::describe_renamed_choices;
 use crate::sites::images::sweep_unused_images;
 use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_core::ids::{AgentId, SiteId};

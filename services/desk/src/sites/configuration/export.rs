@@ -2,7 +2,7 @@
 
 use crate::shared::error::DeskError;
 use crate::sites::configuration::documents::document_tree::{DocumentTree, without_position};
-use crate::sites::configuration::documents::duration_units::spell_out_minutes;
+use crate::sites::configuration::duration_units::spell_out_minutes;
 use frontdesk_desk_core::sites::configuration::agents::AgentSettings;
 use frontdesk_desk_core::sites::configuration::schema::{SITE_SCHEMA, schema_variants};
 use frontdesk_desk_core::sites::configuration::{AgentAccount, SiteConfig, SiteDocument};

@@ -9,7 +9,7 @@ use super::site_documents::SiteDocuments;
 use super::{change_lines, export};
 use crate::shared::error::DeskError;
 use crate::sites::config_history::store::{ConfigChange, StoredConfigVersion};
-use crate::sites::configuration::documents::read_document::to_stored_form;
+use crate::sites::configuration::read_document::to_stored_form;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::sites::configuration::history::{ConfigAuthor, ConfigVersion};

@@ -7,7 +7,7 @@ use super::taken_addresses::TakenEmailAddresses;
 use crate::access::passwords::random_characters;
 use crate::shared::error::DeskError;
 use crate::sites::configuration::documents::document_base::DocumentBase;
-use crate::sites::configuration::documents::read_document::{accounts_of_document, read_document};
+use crate::sites::configuration::read_document::{accounts_of_document, read_document};
 use frontdesk_conversation::queue_config::QueueConfig;
 use frontdesk_conversation::tickets::TicketSettings;
 use frontdesk_core::ids::SiteId;

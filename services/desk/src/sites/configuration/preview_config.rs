@@ -3,8 +3,8 @@
 
 use super::taken_addresses::TakenEmailAddresses;
 use crate::sites::configuration::documents::document_base::DocumentBase;
-use crate::sites::configuration::documents::read_document::{accounts_of_document, read_document};
 use crate::sites::configuration::outcome::{DocumentSource, SiteConfigProblem};
+use crate::sites::configuration::read_document::{accounts_of_document, read_document};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::sites::configuration::{AgentAccount, SiteConfig};

@@ -29,10 +29,11 @@ pub(crate) use generated::{
 mod generated {
     use super::AllowedSender;
     use crate::automation::rules::{AnswerInput, QuestionKind};
+    use crate::automation::{actions::*, assistant::*};
+    use crate::chat::values::*;
     use crate::content::email_address::EmailAddress;
     use crate::content::payment_cards::MaskCardNumbers;
     use crate::tickets::FieldValues;
-    use crate::*;
     use frontdesk_core::addresses::CustomerAddress;
     use frontdesk_core::ids::*;
     use frontdesk_core::principal::{Audience, Participant};

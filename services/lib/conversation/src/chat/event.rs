@@ -24,9 +24,10 @@ pub use generated::EventBody;
 mod generated {
     use super::PersonalData;
     use crate::automation::rules::QuestionKind;
+    use crate::automation::{actions::*, assistant::*, fired_rules::*, questions::*};
+    use crate::chat::values::*;
     use crate::content::email_address::EmailAddress;
     use crate::tickets::{ConversationReference, DueTime, FieldValues, Target};
-    use crate::*;
     use frontdesk_core::addresses::CustomerAddress;
     use frontdesk_core::ids::*;
     use frontdesk_core::principal::{Audience, Participant};

@@ -14,6 +14,7 @@ mod log_model;
 mod reads;
 mod reference_model;
 pub mod sample_data;
+mod subject;
 mod timer_lists;
 
 pub use appends::{
@@ -58,34 +59,12 @@ pub use reads::{
 };
 pub use reference_model::journal_agrees_with_model;
 pub use sample_data::all_records_query;
+pub use subject::{JournalShutdown, JournalSubject};
 pub use timer_lists::{
     retention_lists_resolved_conversations_until_reopened_or_erased,
     snoozed_conversations_are_not_listed_as_open,
     timer_lists_are_paged_in_the_order_of_their_filter,
 };
-
-use crate::journal::Journal;
-use async_trait::async_trait;
-use std::sync::Arc;
-
-/// How a journal ends before it is opened again.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum JournalShutdown {
-    /// With a call of `close`.
-    Orderly,
-    /// Without warning, as far as the implementation allows.
-    Abrupt,
-}
-
-/// A journal under test.
-#[async_trait]
-pub trait JournalSubject: Send {
-    /// Tests must drop their clones before they reopen the journal.
-    fn journal(&self) -> Arc<dyn Journal>;
-
-    /// Ends the journal and opens it again on the same storage.
-    async fn shut_down_and_reopen_journal(&mut self, shutdown: JournalShutdown);
-}
 
 /// Makes a module with the tests of the suite. The argument is an expression that returns a new,
 /// empty `JournalSubject`.

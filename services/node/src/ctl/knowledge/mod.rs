@@ -1,8 +1,7 @@
-//! The commands for articles and the assistant.
+//! The commands for articles.
 
 pub(crate) mod article_folder;
 pub(crate) mod article_front_matter;
 pub(crate) mod article_languages;
 pub(crate) mod article_paths;
 pub(crate) mod articles;
-pub(crate) mod assistant_tests;

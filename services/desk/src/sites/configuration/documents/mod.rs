@@ -1,9 +1,6 @@
-//! Reads a site's document, and checks it against the schema.
+//! A site's document as YAML: its tree, what it is compared with, and the thread that reads it.
 
 pub(crate) mod document_base;
 pub(crate) mod document_tree;
 pub(crate) mod document_worker;
-pub(crate) mod duration_units;
 pub(crate) mod paste_damage;
-pub(crate) mod read_document;
-pub(crate) mod schema_check;

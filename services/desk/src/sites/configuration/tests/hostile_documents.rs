@@ -1,7 +1,7 @@
 //! Tests documents that try to exhaust memory or time. Without limits, these tests would not end.
 
 use super::check_text;
-use crate::sites::configuration::documents::read_document::MAX_DOCUMENT_BYTES;
+use crate::sites::configuration::read_document::MAX_DOCUMENT_BYTES;
 
 #[test]
 fn huge_deep_and_recursive_documents_are_rejected() {

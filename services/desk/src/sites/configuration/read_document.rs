@@ -1,13 +1,15 @@
 //! Turns the text of a document into the configuration that it would produce. Changes nothing.
 
-use super::document_base::DocumentBase;
-use super::document_tree::{DocumentNode, PositionedTree, escape_json_for_yaml};
-use super::paste_damage::find_paste_damage;
 use super::{duration_units, schema_check};
 use crate::sites::configuration::checks::check_across_fields;
+use crate::sites::configuration::documents::document_base::DocumentBase;
+use crate::sites::configuration::documents::document_tree::{
+    DocumentNode, PositionedTree, escape_json_for_yaml,
+};
+use crate::sites::configuration::documents::paste_damage::find_paste_damage;
 use crate::sites::configuration::outcome::{Consequence, DocumentSource, SiteConfigProblem};
 use crate::sites::configuration::problems::{Problems, problem_at};
-use crate::sites::configuration::renames::renamed_choices::check_renamed_choices;
+use crate::sites::configuration::renamed_choices::check_renamed_choices;
 use crate::sites::configuration::{guarded_settings, merge};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::problem::{self, Problem};

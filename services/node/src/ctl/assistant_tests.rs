@@ -1,10 +1,10 @@
 //! `frontdesk ctl tests`: runs the assistant's tests, and moves them between a site and files.
 
-use super::articles::call_paced;
 use crate::cli::{OutputFormat, TestsCommand};
 use crate::ctl::ApiClient;
 use crate::ctl::configuration::read_document;
 use crate::ctl::error::CtlError;
+use crate::ctl::knowledge::articles::call_paced;
 use crate::ctl::printing::output::print_answer;
 use crate::ctl::printing::terminal::replace_control_characters;
 use crate::shared::plural::format_count;

@@ -4,7 +4,7 @@
 //! person must write `min` or `months`. The stored form keeps `m`, so an export spells it out, and
 //! can therefore always be applied again.
 
-use super::document_tree::{DocumentNode, DocumentTree};
+use crate::sites::configuration::documents::document_tree::{DocumentNode, DocumentTree};
 use crate::sites::configuration::problems::Problems;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::setting_schema::DurationText;

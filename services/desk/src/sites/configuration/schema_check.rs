@@ -1,8 +1,10 @@
 //! Checks each single value of a document against the schema of the settings, and brings it into
 //! its stored form. Knows only the keywords that this schema uses.
 
-use super::document_tree::{DocumentNode, DocumentTree, scalar_text, text_read_as_comment};
 use crate::sites::configuration::change_lines::shorten_line;
+use crate::sites::configuration::documents::document_tree::{
+    DocumentNode, DocumentTree, scalar_text, text_read_as_comment,
+};
 use crate::sites::configuration::problems::{MAX_QUOTED_BYTES, Problems};
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::setting_schema::{DurationText, Format};
