@@ -1,4 +1,5 @@
-# Builds, tests, signs and publishes a tag. Started by hand, it publishes nothing. CONTRIBUTING.md has the steps.
+# Builds, tests, signs and publishes a tag. Started by hand, it publishes nothing.
+# services/docs/develop/release.md has the steps.
 name: Release
 
 on:

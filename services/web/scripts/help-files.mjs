@@ -11,7 +11,8 @@ const CATEGORIES = {
   assistant: "4. Knowledge base and assistant",
   api: "5. API",
   operate: "6. Operate",
-  zh: "8. 中文 (Chinese)",
+  develop: "7. Develop Frontdesk",
+  zh: "9. 中文 (Chinese)",
 };
 
 export function writeHelpTexts(root) {
@@ -38,7 +39,7 @@ export function writeHandbook(root) {
     .filter((file) => file.endsWith(".md"))
     .map((file) => {
       const [, title, body] = /^# (.*)([\s\S]*)/m.exec(read(file));
-      const category = CATEGORIES[file.split("/")[0]] ?? "7. Reference";
+      const category = CATEGORIES[file.split("/")[0]] ?? "8. Reference";
       return [file.slice(0, -".md".length), category, title, rewriteLinks(file, body)];
     });
   cpSync(`${root}/../docs/pictures`, `${root}/dist/docs/pictures`, { recursive: true });

@@ -74,7 +74,10 @@ fn later_index_stands_alone_and_has_a_new_name() {
         for index in lower.split("create index ").skip(1).filter(|_| !path.contains("/sqlite/")) {
             let name = index.split(' ').next().unwrap();
             assert!(names.insert(name.to_owned()), "{path}: the name {name} is taken");
-            assert!(is_alone || path.ends_with("schema.sql"), "{path}: see CONTRIBUTING.md");
+            assert!(
+                is_alone || path.ends_with("schema.sql"),
+                "{path}: see services/docs/develop/released-table.md"
+            );
         }
     }
 }
