@@ -1,5 +1,6 @@
 //! Maintains nodes and shard placement, on the leader only. It removes dead nodes, moves shards to
-//! their planned nodes, and completes interrupted membership changes. `core` calculates the plan.
+//! their planned nodes, and completes interrupted membership changes. `presence-core` calculates
+//! the plan.
 
 use crate::PresenceGroup;
 use frontdesk_presence_core::{

@@ -1,4 +1,4 @@
-//! The role that owns conversations. The rules of a conversation are in `core`, never here.
+//! The role that owns conversations. Their rules are in `frontdesk-conversation`, never here.
 //!
 //! All events of a conversation need one order, so each conversation has exactly one writer. A hash
 //! maps it to one of 256 shards, and each shard is one task in the process that owns it. A

@@ -1,4 +1,4 @@
-//! The engine's roles in memory, for the tests of one real role. The state machines of `core` make their
+//! The engine's roles in memory, for the tests of one real role. The real state machines make their
 //! decisions, so a fake refuses what the real role refuses.
 //!
 //! A test changes a fake through its inherent methods, which take effect at once. The role under

@@ -2,8 +2,8 @@
 //! `section_choice`. It compares letters, whole words and, with a model, meanings. Where the team
 //! has given examples, classifiers learn from them.
 //!
-//! This code is pure. It is outside `core` so that debug builds can optimise it alone. Check each
-//! change of a parameter with `make bench WHAT=assistant`.
+//! This code is pure. It is outside `desk-core` so that debug builds can optimise it alone. Check
+//! each change of a parameter with `make bench WHAT=assistant`.
 
 mod article_search;
 mod classifier;

@@ -1,6 +1,7 @@
 //! Makes the calls by which a person's command reaches all members of a merged conversation, and by
-//! which it is taken back. `group_changes.rs` and `undo.rs` in `core` decide. It must never change a
-//! member that the caller may not read, and costs a conversation without links no further call.
+//! which it is taken back. `group_changes.rs` and `undo.rs` in `frontdesk-conversation` decide. It
+//! must never change a member that the caller may not read, and costs a conversation without links
+//! no further call.
 
 use frontdesk_conversation::access::SystemRight;
 use frontdesk_conversation::{

@@ -1,7 +1,7 @@
 //! The Raft group that replicates `frontdesk_core::presence::PresenceState`.
 //!
-//! Only this module uses the consensus library, and none of the library's types is public. `core`
-//! defines the effect of each command.
+//! Only this module uses the consensus library, and none of the library's types is public.
+//! `presence-core` defines the effect of each command.
 
 mod applied_state;
 mod error;

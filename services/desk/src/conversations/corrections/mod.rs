@@ -3,7 +3,7 @@
 //! Each of these calls writes to two conversations, and one append decides it. For a merge that is
 //! the link in the first conversation. The other calls copy messages into a new conversation, and
 //! are decided by its first append. If the desk fails after that append, the courier completes the
-//! other side of the link, as the conversation's `parts/links.rs` in `core` explains.
+//! other side of the link, as `chat/parts/links.rs` in `frontdesk-conversation` explains.
 //!
 //! A merge first gives both conversations one queue, all tags and the higher priority. Its link names
 //! the event after which that began, so an unmerge can read from the journal what to bring back.

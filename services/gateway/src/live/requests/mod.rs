@@ -1,7 +1,7 @@
 //! Handles the requests of clients and checks each against the caller's role.
 //!
-//! `core` enforces the limits on content. This module parses ids and names, and looks up what
-//! `core` does not know: files, queues and colleagues.
+//! The conversation enforces the limits on content. This module parses ids and names, and looks up
+//! what the conversation does not know: files, queues and colleagues.
 
 mod agent;
 mod agent_lookup;
