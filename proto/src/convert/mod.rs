@@ -1,4 +1,4 @@
-//! Between the wire types and those of `core`, in both directions.
+//! Between the wire types and those of `core` and `presence-core`, in both directions.
 //!
 //! To the wire nothing can fail; from the wire everything is checked, because
 //! journals outlive programs.

@@ -11,8 +11,7 @@ const CATEGORIES = {
   assistant: "4. Knowledge base and assistant",
   api: "5. API",
   operate: "6. Operate",
-  develop: "7. Develop Frontdesk",
-  zh: "9. 中文 (Chinese)",
+  zh: "8. 中文 (Chinese)",
 };
 
 export function writeHelpTexts(root) {
@@ -36,10 +35,11 @@ export function writeHandbook(root) {
     (a, b) => rank(a) - rank(b),
   );
   const pages = files
-    .filter((file) => file.endsWith(".md"))
+    // The recipes for developers need a checkout, and would get in the way of a team's searches.
+    .filter((file) => file.endsWith(".md") && !file.startsWith("develop/"))
     .map((file) => {
       const [, title, body] = /^# (.*)([\s\S]*)/m.exec(read(file));
-      const category = CATEGORIES[file.split("/")[0]] ?? "8. Reference";
+      const category = CATEGORIES[file.split("/")[0]] ?? "7. Reference";
       return [file.slice(0, -".md".length), category, title, rewriteLinks(file, body)];
     });
   cpSync(`${root}/../docs/pictures`, `${root}/dist/docs/pictures`, { recursive: true });
@@ -52,7 +52,7 @@ function rewriteLinks(file, markdown) {
   return markdown.replace(codeOrLink, (whole, label, target, anchor = "") => {
     if (!target) return whole;
     const path = posix.join("services/docs", posix.dirname(file), target);
-    if (!/^services\/docs\/(pictures\/|.*\.md$)/.test(path))
+    if (!/^services\/docs\/(?!develop\/)(pictures\/|.*\.md$)/.test(path))
       return `${label} (\`${path}\` in the source code)`;
     return `[${label}](${target.replace(/\.md$/, "")}${anchor})`;
   });

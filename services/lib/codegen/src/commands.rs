@@ -9,7 +9,7 @@ use crate::variants::{Variant, declare_enum, declare_getter};
 use heck::ToUpperCamelCase as _;
 use std::collections::BTreeMap;
 
-/// The code for the module `command` of `core`.
+/// The code for the module `command` of `conversation`.
 pub fn generate_commands(schema: &ConversationSchema) -> Result<String, CodegenError> {
     let variants = Variant::list_of(schema, &schema.command);
     let header =

@@ -6,7 +6,7 @@ use crate::variants::{Variant, VariantField};
 use protox::prost_reflect::{FieldDescriptor, Kind, MessageDescriptor};
 use std::collections::BTreeMap;
 
-/// An answer keeps its value only if that is a rating, which no mark can say. `core` erases it.
+/// An answer keeps its value only if that is a rating, which no mark can say. `conversation` erases it.
 const ERASED_BY_HAND: &str = "frontdesk.v1.Answer";
 
 /// The bodies of `erase_personal_data`, by their Rust types.

@@ -5,7 +5,7 @@ use crate::schema::{CodegenError, ConversationSchema, is_marked, require_mark};
 use crate::variants::{Variant, declare_enum, declare_getter};
 use heck::ToUpperCamelCase as _;
 
-/// The code for the module `event` of `core`.
+/// The code for the module `event` of `conversation`.
 pub fn generate_events(schema: &ConversationSchema) -> Result<String, CodegenError> {
     let variants = Variant::list_of(schema, &schema.event);
     let header =

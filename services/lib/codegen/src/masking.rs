@@ -9,7 +9,7 @@ use crate::variants::{Variant, VariantField};
 use protox::prost_reflect::{FieldDescriptor, Kind, MessageDescriptor};
 use std::collections::BTreeMap;
 
-/// The first two are pairs in Rust, and the third has JSON in its texts. `core` masks them.
+/// The first two are pairs in Rust, and the third has JSON in its texts. `conversation` masks them.
 const MASKED_BY_HAND: [&str; 3] = ["FirstMessage", "HistoricRating", "ActionEnded"];
 
 struct Maskings<'s> {

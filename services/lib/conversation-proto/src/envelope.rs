@@ -19,7 +19,7 @@ use frontdesk_proto::wire::{Wire as _, read_field};
 use prost::Message as _;
 
 /// Encodes a command as `frontdesk.internal.v1.CommandEnvelope`. A client's message without
-/// attachments is written straight from the types of `core`, into one allocation.
+/// attachments is written straight from the types of `conversation`, into one allocation.
 pub fn encode_command_envelope(envelope: &CommandEnvelope) -> Bytes {
     match (&envelope.origin, &envelope.command) {
         (

@@ -1,4 +1,4 @@
-//! The current time for the roles. `core` never reads a clock: each command carries its time.
+//! The current time for the roles. The rules never read a clock: each command carries its time.
 
 use crate::supervision::Job;
 use async_trait::async_trait;

@@ -1,4 +1,4 @@
-//! Encodes the hot path of a message directly from the types of `core`: its event, its delivery
+//! Encodes the hot path of a message directly from the types of `conversation`: its event, its delivery
 //! over the bus and its answer. The bytes are identical to those that the generated types produce.
 
 use super::event::event_to_proto;

@@ -22,7 +22,7 @@
 //! return a `Message`. `append` adds its recipients and applies it, so the part `request` now waits
 //! for its delivery. Then the SLA target for a reply ends, which adds `DueTimesChanged`.
 //!
-//! CONTRIBUTING.md shows how to add an event with its command.
+//! `services/docs/develop/event.md` shows how to add an event with its command.
 
 pub(crate) mod append;
 pub(crate) mod apply_command;

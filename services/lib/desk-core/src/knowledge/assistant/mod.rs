@@ -1,5 +1,5 @@
 //! The assistant's choice between an answer, an offer and a person. The engine decides when it may
-//! speak, in `conversation/reactions/assistant.rs` of `frontdesk-core`.
+//! speak, in `automation/reactions/assistant.rs` of `frontdesk-conversation`.
 //!
 //! A turn has no state besides the request's `Transcript`, so any courier can compose it. The role
 //! `assistant` classifies the latest message and matches its questions, and `dialogue` plans a
