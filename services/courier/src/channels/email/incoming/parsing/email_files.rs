@@ -37,14 +37,15 @@ impl ContentCollector<'_> {
         }
         self.whole_text.extend([text.as_str(), "\n"]);
 
-        for file in files {
-            self.add_decoded_file(&part.decode_characters(file.name), "", file.content);
+        for mut file in files {
+            self.secrets.blank_bytes(&mut file.content);
+            self.unpack_file(&part.decode_characters(file.name), "", file.content.into(), 0);
         }
     }
 
     /// The texts must have been added before.
     pub(super) fn add_file(&mut self, part: &MimePart<'_>) {
-        let content = part.decode_bytes().into_owned();
+        let mut content = part.decode_bytes().into_owned();
         let name = match (part.file_name(), part.media_type()) {
             (Some(name), _) => name.to_owned(),
             (None, _) if content.is_empty() => return,
@@ -54,12 +55,8 @@ impl ContentCollector<'_> {
             (None, _) => "file".to_owned(),
         };
 
-        self.add_decoded_file(&name, part.content_id().unwrap_or_default(), content);
-    }
-
-    fn add_decoded_file(&mut self, name: &str, content_id: &str, mut content: Vec<u8>) {
-        self.secrets.blank_bytes(&mut content);
-        self.unpack_file(name, content_id, content.into(), 0);
+        self.secrets.blank_file(&mut content, part.body);
+        self.unpack_file(&name, part.content_id().unwrap_or_default(), content.into(), 0);
     }
 
     fn unpack_file(&mut self, name: &str, content_id: &str, content: Bytes, depth: usize) {

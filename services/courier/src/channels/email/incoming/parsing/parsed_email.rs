@@ -107,7 +107,7 @@ pub(crate) struct ParsedEmail {
 pub(crate) fn parse_email(mut raw: RawEmail) -> Option<ParsedEmail> {
     let mut email = read_content(&raw)?;
     // Nothing reads the bytes after this, so they become the original without a copy.
-    email.secrets.blank_bytes(&mut raw.bytes);
+    email.secrets.blank_source(&mut raw.bytes);
     email.original = raw.bytes.into();
     Some(email)
 }

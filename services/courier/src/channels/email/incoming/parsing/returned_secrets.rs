@@ -35,6 +35,14 @@ pub(crate) struct ReturnedSecrets {
     pub(crate) link_hashes: BTreeSet<[u8; 32]>,
     /// Grows whenever something is overwritten.
     change_count: usize,
+    /// The files that had no secret: the address of their body in the email, and their length.
+    clean_files: BTreeSet<(usize, usize)>,
+}
+
+/// Lines that have only digits of Base64.
+struct Base64Block {
+    place: Range<usize>,
+    digit_count: usize,
 }
 
 impl ReturnedSecrets {
@@ -45,6 +53,34 @@ impl ReturnedSecrets {
     }
 
     pub(crate) fn blank_bytes(&mut self, bytes: &mut [u8]) {
+        self.blank_plain_bytes(bytes);
+        for block in find_base64_blocks(bytes) {
+            self.blank_base64(&mut bytes[block.place]);
+        }
+    }
+
+    /// `content` was decoded from `body`, which is a part of the email's source.
+    pub(crate) fn blank_file(&mut self, content: &mut [u8], body: &[u8]) {
+        let earlier_changes = self.change_count;
+        self.blank_bytes(content);
+        if self.change_count == earlier_changes {
+            self.clean_files.insert((body.as_ptr().addr(), content.len()));
+        }
+    }
+
+    /// Like `blank_bytes`, but does not decode and search a file again that `blank_file` found clean.
+    pub(crate) fn blank_source(&mut self, source: &mut [u8]) {
+        self.blank_plain_bytes(source);
+        for block in find_base64_blocks(source) {
+            // A block that is longer or shorter than the file may have bytes that the file lacks.
+            let bytes = &mut source[block.place];
+            if !self.clean_files.contains(&(bytes.as_ptr().addr(), block.digit_count * 3 / 4)) {
+                self.blank_base64(bytes);
+            }
+        }
+    }
+
+    fn blank_plain_bytes(&mut self, bytes: &mut [u8]) {
         // `memchr` skips the bytes in between many times faster than a loop would.
         let first_letter = LINK_SECRET_PREFIX.as_bytes()[0];
         let mut start = 0;
@@ -56,10 +92,6 @@ impl ReturnedSecrets {
                 _ => self.blank_link_secret(&mut bytes[at..]),
             }
             start = at + 1;
-        }
-
-        for block in find_base64_blocks(bytes) {
-            self.blank_base64(&mut bytes[block]);
         }
     }
 
@@ -180,16 +212,21 @@ fn decode_base64_block(block: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// Ignores the headers, because a mail server may paste or quote the source of an email.
-fn find_base64_blocks(bytes: &[u8]) -> Vec<Range<usize>> {
-    let mut blocks: Vec<Range<usize>> = Vec::new();
+fn find_base64_blocks(bytes: &[u8]) -> Vec<Base64Block> {
+    let mut blocks: Vec<Base64Block> = Vec::new();
     for (start, line) in lines_with_offsets(bytes) {
         let end = start + line.len();
         let word = trim_base64_line(line);
         let is_base64 = !word.is_empty() && word.iter().all(|byte| is_base64_digit(*byte));
 
         match blocks.last_mut() {
-            Some(block) if is_base64 && block.end == start => block.end = end,
-            _ if is_base64 && word.len() >= MIN_BASE64_LINE_BYTES => blocks.push(start..end),
+            Some(block) if is_base64 && block.place.end == start => {
+                block.place.end = end;
+                block.digit_count += word.len();
+            }
+            _ if is_base64 && word.len() >= MIN_BASE64_LINE_BYTES => {
+                blocks.push(Base64Block { place: start..end, digit_count: word.len() });
+            }
             _ => {}
         }
     }
@@ -231,6 +268,26 @@ mod tests {
             assert_eq!(found.blank_text(&encode(&secret)), encode(&blank));
             assert_eq!(Vec::from_iter(found.link_hashes), [hash_secret(&secret)]);
         }
+    }
+
+    #[test]
+    fn only_the_exact_body_of_a_clean_file_is_not_searched_again() {
+        let secret = frontdesk_desk_rpc::link_secret::build_password_token(&[0x5c; 32]);
+        let text = format!("{} Open {secret}", "A long file. ".repeat(30));
+        let body = wrap(&STANDARD.encode(&text), 76, "\r\n").into_bytes();
+        let is_blanked = |content: &str| {
+            let mut source = body.clone();
+            let mut found = ReturnedSecrets::default();
+            found.blank_file(&mut content.as_bytes().to_vec(), &source);
+            found.blank_source(&mut source);
+            source != body
+        };
+
+        assert!(is_blanked(&text));
+        // The file has ended before the secret, as it does before a footer.
+        assert!(is_blanked(&text[..300]));
+        // No decoder does this, but it shows that the body is skipped.
+        assert!(!is_blanked(&"-".repeat(text.len())));
     }
 
     #[test]
