@@ -54,7 +54,7 @@ impl FakeSessions {
             reader.is_none_or(|r| {
                 r.site == s.site
                     && (r.role != UserRole::Visitor || r.id == s.visitor.id)
-                    && (s.phase.is_live() || s.is_within_limits_of(&r))
+                    && (s.phase.is_live() || s.is_within_limits_of(r))
             })
         };
         summary.filter(is_visible).ok_or_else(|| ApiError::NotFound("conversation".into()))

@@ -250,7 +250,7 @@ impl<'a> ConversationEditor<'a> {
 
         // An agent may pick a waiting visitor, whose conversation the agent cannot read yet.
         let summary = self.load_summary_of_site(id).await?;
-        if !summary.is_within_limits_of(&caller) {
+        if !summary.is_within_limits_of(caller) {
             return Err(CommandError::NotFound.into());
         }
 
