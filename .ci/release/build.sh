@@ -12,7 +12,7 @@ export PATH=$PWD/target/tools/auditable/bin:$PATH
 tests/tools/install.sh auditable
 
 # Without mimalloc/override, SQLite would use the allocator of musl, which has one lock for all threads.
-TARGET_CC=musl-gcc CARGO_PROFILE_DIST_DEBUG=false cargo auditable build --profile dist --locked \
+TARGET_CC=musl-gcc cargo auditable build --profile dist --locked \
   --target "$target" -p frontdesk-node -p frontdesk-loadtest --features mimalloc/override
 mkdir -p target/static
 cp "target/$target/dist/"{frontdesk,frontdesk-loadtest} target/static

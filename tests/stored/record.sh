@@ -22,9 +22,9 @@ fi
 mkdir -p "$folder/values"
 rm -f "$folder"/{machine,cluster}.tar.xz
 FRONTDESK_BIN=$PWD/target/debug/frontdesk \
-  PYTHONPATH=tests/server/channels:target/python/site:target/tools/python:target/tools/channels \
+  PYTHONPATH=tests/support/python:target/python/site:target/tools/python:target/tools/channels \
   python3 -B tests/server/python/stored_folder.py "$folder"
-PYTHONPATH=target/python/site:target/tools/python \
+PYTHONPATH=tests/support/python:target/python/site:target/tools/python \
   python3 -B tests/cluster/interface/record.py "$folder/interface.txt" target/debug/frontdesk .
 NEW_STORED_SAMPLES=$PWD/$folder tests/tools/nextest.sh --bins --tests -E 'test(stored_samples)'
 node_modules/.bin/buf build proto --exclude-source-info -o "$schema"
