@@ -7,8 +7,6 @@ import sys
 import tempfile
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).parents[2] / "support/python"))
-
 from declarations import Build, derive_declared_interface
 from interface import format_interface
 from json_output import add_json_output

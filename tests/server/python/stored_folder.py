@@ -20,8 +20,6 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager, suppress
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).parents[2] / "support/python"))
-
 from servers import REPOSITORY
 from stored_answers import Caller, ask, derive_requests, keep_agreement
 from stored_installations import (
