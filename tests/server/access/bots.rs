@@ -203,7 +203,7 @@ async fn bot_answers_a_form_and_hands_it_over_without_an_offer() {
     let sam = server.supervisor().await;
     let login = Login::key(create_key(&server, "Helper"));
     let mut chats = Client::open(server.base_url(), login).await.unwrap().assigned_chats();
-    let id = crate::server::conversations::conversation_calls::submit_form(&sam, "").await;
+    let id = crate::server::conversations::conversation_api::submit_form(&sam, "").await;
     let mut chat = with_step_timeout("the bot gets the form", chats.next()).await.unwrap();
     chat.send("I will ask a colleague").await.unwrap();
     chat.hand_over("general", "").await.unwrap();

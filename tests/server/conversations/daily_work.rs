@@ -1,6 +1,6 @@
 //! Tests notes, files of first messages, renamed tags and own canned replies.
 
-use crate::server::conversations::conversation_calls::{
+use crate::server::conversations::conversation_api::{
     expect_rejection, sign_in_agent, submit_form,
 };
 use frontdesk_client::Transport;

@@ -1,7 +1,7 @@
 //! Tests the work on conversations: the inbox, search, attachments, queues and rules.
 
 mod alarms;
-pub(crate) mod conversation_calls;
+pub(crate) mod conversation_api;
 mod conversation_guests;
 mod daily_work;
 mod file_transfers;

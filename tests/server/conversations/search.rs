@@ -1,7 +1,7 @@
 //! Tests the search, the customers, and what an agent may read of other people's conversations.
 
 use crate::server::access::customer_sign_in::{connect_visitor, create_secret, customer_jwt};
-use crate::server::conversations::conversation_calls::submit_form;
+use crate::server::conversations::conversation_api::submit_form;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
