@@ -3,9 +3,8 @@
 
 use strum::{Display, EnumMessage, EnumString, VariantArray, VariantNames};
 
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, Display, EnumMessage, EnumString, VariantArray, VariantNames,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Display, EnumMessage, EnumString, VariantArray, VariantNames)]
 pub enum CountedEvent {
     #[strum(to_string = "sent", message = "messages sent for the first time")]
     MessageSent,
@@ -76,9 +75,8 @@ pub enum CountedEvent {
     ConnectionReopened,
 }
 
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, Display, EnumMessage, EnumString, VariantArray, VariantNames,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Display, EnumMessage, EnumString, VariantArray, VariantNames)]
 pub enum MeasuredLatency {
     #[strum(to_string = "ack", message = "planned time of a message → its acknowledgement")]
     PlannedToAcknowledged,

@@ -57,18 +57,8 @@ use strum::{EnumString, IntoStaticStr};
 pub const EMAIL_CHANNEL: &str = "email";
 
 /// The evidence for an address. It has no order, because decisions use its `SenderCheck`.
-#[derive(
-    Debug,
-    Clone,
-    Copy,
-    PartialEq,
-    Eq,
-    Serialize,
-    Deserialize,
-    EnumString,
-    IntoStaticStr,
-    schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, EnumString, IntoStaticStr, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum Verification {
@@ -87,19 +77,8 @@ pub enum Verification {
 /// How far a message or an address can be trusted, from the least to the most. Only `Verified`
 /// grants anything. The others are all "not verified". They differ only so that a cheaper forgery
 /// shares no record, thread, block or budget with the honest senders above it.
-#[derive(
-    Debug,
-    Clone,
-    Copy,
-    Default,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Serialize,
-    Deserialize,
-    schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SenderCheck {
     /// The channel says that the sender is forged. A forger must not enter the owner's thread, or

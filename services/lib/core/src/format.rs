@@ -18,19 +18,8 @@ use serde::{Deserialize, Serialize};
 const NEWEST_REAL_FORMAT: u32 = DataFormat::SECOND.0;
 
 /// A version of the data format. A program reads every format up to [`DataFormat::NEWEST`].
-#[derive(
-    Clone,
-    Copy,
-    Debug,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Serialize,
-    Deserialize,
-    derive_more::Display,
-    schemars::JsonSchema,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Serialize, Deserialize, derive_more::Display, schemars::JsonSchema)]
 pub struct DataFormat(pub u32);
 
 impl DataFormat {

@@ -10,9 +10,8 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 /// A language code such as `de`: two or three lower-case letters.
-#[derive(
-    Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, JsonSchema, Display, derive_more::Debug,
-)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Serialize, JsonSchema, Display, derive_more::Debug)]
 #[serde(transparent)]
 #[schemars(transform = Format::Language)]
 #[debug("Language({_0})")]

@@ -23,9 +23,8 @@ use std::time::Duration;
 pub const RECEIVE_EMAIL_DEADLINE: Duration = Duration::from_secs(120);
 
 /// An email as its sender wrote it, of at most `MAX_INCOMING_EMAIL_BYTES`.
-#[derive(
-    derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
-)]
+#[derive(Clone, PartialEq, Eq)]
+#[derive(derive_more::Debug, Serialize, Deserialize, schemars::JsonSchema)]
 #[debug("RawEmail {{ size: {}, .. }}", bytes.len())]
 pub struct RawEmail {
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
@@ -62,9 +61,8 @@ pub struct KeptOutSources {
 }
 
 /// The final result of receiving an email. Its names appear in metrics and in the HTTP API.
-#[derive(
-    Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr, schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, strum::IntoStaticStr, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum EmailReceipt {

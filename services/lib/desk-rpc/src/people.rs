@@ -26,9 +26,8 @@ pub enum PasswordOutcome {
     SiteRequired(BTreeMap<SiteId, String>),
 }
 
-#[derive(
-    derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
-)]
+#[derive(Clone, PartialEq, Eq)]
+#[derive(derive_more::Debug, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct VerifiedAccount {
     pub account: AgentAccount,
     /// Empty unless this call has set up two-factor authentication.
@@ -44,9 +43,8 @@ pub struct PasswordLinkWithAccount {
     pub account: AgentAccount,
 }
 
-#[derive(
-    derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
-)]
+#[derive(Clone, PartialEq, Eq)]
+#[derive(derive_more::Debug, Serialize, Deserialize, schemars::JsonSchema)]
 #[debug("PasswordLinkUse {{ origin: {origin:?}, .. }}")]
 pub struct PasswordLinkUse {
     pub token_hash: LinkTokenHash,

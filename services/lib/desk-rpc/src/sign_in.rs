@@ -20,9 +20,8 @@ pub struct SignInTimeAndAddress {
 }
 
 /// A sign-in with a password. The texts are as the person typed them.
-#[derive(
-    derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
-)]
+#[derive(Clone, PartialEq, Eq)]
+#[derive(derive_more::Debug, Serialize, Deserialize, schemars::JsonSchema)]
 #[debug("PasswordSignIn {{ origin: {origin:?}, .. }}")]
 pub struct PasswordSignIn {
     pub site: String,
@@ -63,9 +62,8 @@ pub enum TwoFactorStep {
     Skip,
 }
 
-#[derive(
-    derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
-)]
+#[derive(Clone, PartialEq, Eq)]
+#[derive(derive_more::Debug, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TwoFactorRejection {
     Missing,
@@ -98,9 +96,8 @@ pub struct TokenRevocations {
 }
 
 /// A person verified by an identity provider, with the result of the operator's sign-in rules.
-#[derive(
-    derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
-)]
+#[derive(Clone, PartialEq, Eq)]
+#[derive(derive_more::Debug, Serialize, Deserialize, schemars::JsonSchema)]
 #[debug("ProviderSignIn {{ site: {site:?}, .. }}")]
 pub struct ProviderSignIn {
     pub site: SiteId,

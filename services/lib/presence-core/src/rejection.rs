@@ -4,17 +4,8 @@ use frontdesk_core::rejection;
 use serde::{Deserialize, Serialize};
 
 /// Why a command was rejected. A repetition gets the same answer.
-#[derive(
-    Debug,
-    Clone,
-    Copy,
-    PartialEq,
-    Eq,
-    Serialize,
-    Deserialize,
-    thiserror::Error,
-    schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, thiserror::Error, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PresenceRejection {
     #[error("the agent has never connected")]

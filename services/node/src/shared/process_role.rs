@@ -3,9 +3,7 @@
 use frontdesk_presence_core::NodeRole;
 
 /// In the order in which a local cluster starts them. The names are those on the command line.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, strum::Display, strum::IntoStaticStr, clap::ValueEnum,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display, strum::IntoStaticStr, clap::ValueEnum)]
 #[strum(serialize_all = "lowercase")]
 pub(crate) enum ProcessRole {
     Presence,

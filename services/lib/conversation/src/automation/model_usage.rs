@@ -3,9 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 /// The cost of some calls, or a budget for them.
-#[derive(
-    Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ModelUsage {
     pub calls: u64,
     pub tokens: u64,

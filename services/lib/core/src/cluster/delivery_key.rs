@@ -4,9 +4,8 @@
 use serde::{Deserialize, Serialize};
 
 /// A gateway draws its key at its start. The presence group passes it to the other processes.
-#[derive(
-    Clone, Copy, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug, schemars::JsonSchema,
-)]
+#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, derive_more::Debug, schemars::JsonSchema)]
 #[serde(transparent)]
 #[debug("DeliveryKey(hidden)")]
 pub struct DeliveryKey([u8; 32]);

@@ -9,19 +9,8 @@ use serde::{Deserialize, Serialize};
 /// The number of shards of a cluster. Fixed when the cluster is founded.
 pub const SHARD_COUNT: u16 = 256;
 
-#[derive(
-    Debug,
-    Clone,
-    Copy,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Hash,
-    Serialize,
-    Deserialize,
-    schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(transparent)]
 pub struct ShardId(u16);
 

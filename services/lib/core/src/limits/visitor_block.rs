@@ -10,9 +10,8 @@ pub const BLOCK_DURATIONS: RangeInclusive<Millis> =
     Millis::from_mins(1)..=Millis::from_mins(365 * 24 * 60);
 
 /// From the narrowest to the widest. Each includes those before it.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum BlockReach {
     Conversation,

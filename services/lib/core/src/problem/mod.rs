@@ -77,9 +77,8 @@ pub use values::{
     unknown_time_zone, unknown_weekday, wrong_length,
 };
 
-#[derive(
-    Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error, schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, thiserror::Error, schemars::JsonSchema)]
 #[error("{text}")]
 pub struct Problem {
     /// Empty if the problem has no translation.

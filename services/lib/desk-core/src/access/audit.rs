@@ -25,9 +25,8 @@ pub const MAX_NETWORK_ADDRESS_BYTES: usize = 200;
 pub const MAX_PAGE_ENTRIES: u32 = 100;
 
 /// An audited action. The methods of the API name further ones in the schema.
-#[derive(
-    Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, Display, schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+#[derive(Serialize, Deserialize, Display, schemars::JsonSchema)]
 #[serde(transparent)]
 pub struct AuditAction(Cow<'static, str>);
 

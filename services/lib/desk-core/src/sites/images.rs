@@ -11,9 +11,8 @@ use std::str::FromStr;
 pub const MAX_IMAGE_BYTES: usize = 256 * 1024;
 
 /// The first 16 bytes of the SHA-256 hash of an image, written as hexadecimal digits.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "String", into = "String")]
 #[schemars(transform = Format::ImageId)]
 pub struct ImageId(pub u128);

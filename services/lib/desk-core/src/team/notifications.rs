@@ -14,9 +14,8 @@ use std::collections::BTreeSet;
 pub const NOTIFICATION_LIFETIME: Millis = Millis::from_mins(24 * 60);
 
 /// The names are stored.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum NotificationKind {
     Assigned,

@@ -43,9 +43,8 @@ pub use watch::{ChangeWatch, ChangedSites};
 use frontdesk_core::ids::SiteId;
 use serde::{Deserialize, Serialize};
 
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ChangeTopic {
     /// The site's `SiteConfig`, which includes its rules, API keys and secrets.

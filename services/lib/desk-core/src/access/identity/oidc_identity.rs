@@ -13,18 +13,8 @@ pub const MAX_SUBJECT_BYTES: usize = 255;
 pub const MAX_ISSUER_BYTES: usize = 1_000;
 
 /// A person as an OpenID provider identifies them. `Debug` does not show who it is.
-#[derive(
-    derive_more::Debug,
-    Clone,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Hash,
-    Serialize,
-    Deserialize,
-    schemars::JsonSchema,
-)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(derive_more::Debug, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct OidcIdentity {
     /// The provider's identifier.
     pub issuer: String,

@@ -22,17 +22,8 @@ const KEPT_AFTER_END: Millis = Millis::from_mins(3);
 /// Bounds the writes of one side. A browser needs about three.
 const MAX_DESCRIPTIONS: u8 = 30;
 
-#[derive(
-    Debug,
-    Clone,
-    Copy,
-    PartialEq,
-    Eq,
-    Serialize,
-    Deserialize,
-    strum::IntoStaticStr,
-    schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, strum::IntoStaticStr, schemars::JsonSchema)]
 #[strum(serialize_all = "snake_case")]
 pub enum VoiceCallEndReason {
     HungUp,

@@ -74,9 +74,8 @@ pub enum ListFact {
 }
 
 /// A fact with its value, as 11 digits: one for the fact, and ten for a hash of the value.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ListTerm(pub u64);
 
 impl ListFact {

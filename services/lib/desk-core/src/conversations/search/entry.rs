@@ -43,19 +43,8 @@ impl SearchedState {
 }
 
 /// The place of a conversation in the index: its start in milliseconds, then some bits of its id.
-#[derive(
-    Debug,
-    Clone,
-    Copy,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Hash,
-    Serialize,
-    Deserialize,
-    schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Serialize, Deserialize, schemars::JsonSchema)]
 pub struct IndexPosition(pub i64);
 
 impl IndexPosition {

@@ -10,9 +10,8 @@ const OUTAGES_UNTIL_GONE: u32 = 3;
 const SHORTEST_WAIT: Millis = Millis::from_secs(1);
 
 /// Its words may reach the report, so they must name no customer.
-#[derive(
-    Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error, schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, thiserror::Error, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[error("{}", self.to_problem())]
 pub enum ImportSourceFailure {

@@ -4,9 +4,8 @@ use frontdesk_core::time::{TimeRange, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// A key for HMAC-SHA256, or the value of a header. Only `desk` and `courier` can decrypt it.
-#[derive(
-    Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug, schemars::JsonSchema,
-)]
+#[derive(Clone, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, derive_more::Debug, schemars::JsonSchema)]
 #[serde(transparent)]
 #[debug("EncryptedWebhookKey(..)")]
 pub struct EncryptedWebhookKey(pub Vec<u8>);

@@ -17,20 +17,8 @@ const MAX_HEADING_BYTES: usize = 200;
 
 /// Names a section by its content, so an edit never makes it mean another one. The default is the
 /// article's short answer.
-#[derive(
-    Debug,
-    Clone,
-    Copy,
-    Default,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Hash,
-    Serialize,
-    Deserialize,
-    schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Serialize, Deserialize, schemars::JsonSchema)]
 pub struct SectionKey(pub u32);
 
 impl SectionKey {

@@ -9,19 +9,8 @@ const MAX_LINES_PER_OUTCOME: u32 = 50;
 const MAX_DETAIL_BYTES: usize = 200;
 
 /// In the order of the report. `websites.proto` explains them. The names are stored.
-#[derive(
-    Debug,
-    Clone,
-    Copy,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Serialize,
-    Deserialize,
-    strum::Display,
-    schemars::JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Serialize, Deserialize, strum::Display, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum PageOutcome {

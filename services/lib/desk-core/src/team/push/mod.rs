@@ -21,9 +21,8 @@ impl PushKey {
 }
 
 /// A browser's address at its push service, and the keys for it. No log line may show them.
-#[derive(
-    Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug, schemars::JsonSchema,
-)]
+#[derive(Clone, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, derive_more::Debug, schemars::JsonSchema)]
 #[debug("PushSubscription(..)")]
 pub struct PushSubscription {
     pub endpoint: String,
