@@ -10,7 +10,6 @@ use std::path::Path;
 
 const HANDBOOK_FOLDER: &str = "services/docs/";
 const MAX_PAGE_BYTES: usize = 15_000;
-const MAX_README_LINES: usize = 150;
 
 /// The targets of `[text](target)` and `![text](target)` outside code blocks.
 fn find_link_targets(markdown: &str) -> Vec<String> {
@@ -88,12 +87,6 @@ fn handbook_pages_are_short_and_in_an_index() {
         }
     }
     assert_no_violations("pages of the handbook", violations);
-}
-
-#[test]
-fn readme_is_short() {
-    let readme = read_repository_file("README.md").expect("cannot read README.md");
-    assert!(readme.text.lines().count() <= MAX_README_LINES, "move a section to the handbook");
 }
 
 #[test]

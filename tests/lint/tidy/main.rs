@@ -1,5 +1,5 @@
-//! Checks the repository's own rules: layout, imports between crates, the first comment of
-//! files, forbidden words, links, translations, and the documentation of the schema.
+//! Checks the repository's own rules: layout, imports between crates, unfinished code, links,
+//! translations, and the documentation of the schema.
 
 mod address_evidence;
 mod audit_actions;

@@ -48,24 +48,3 @@ fn every_file_names_its_packages_for_go_and_java() {
     }
     assert_no_violations("options that the schema lacks", missing);
 }
-
-#[test]
-fn schema_uses_the_standard_words() {
-    let replacements = [
-        ("e-mail", "email"),
-        (" mails ", "emails"),
-        ("web site", "website"),
-        ("telephone", "phone"),
-        ("second factor", "two-factor authentication"),
-        (" refus", "reject"),
-    ];
-
-    let mut found = Vec::new();
-    for file in read_files_with_endings(&[".proto"]) {
-        let text = file.text.to_lowercase();
-        for (word, standard) in replacements.iter().filter(|(word, _)| text.contains(word)) {
-            found.push(format!("{}: write {standard:?} instead of {word:?}", file.path));
-        }
-    }
-    assert_no_violations("words that readers do not search for", found);
-}

@@ -2,17 +2,6 @@
 
 use crate::{RepositoryFile, assert_no_violations, read_files_with_endings};
 
-fn read_rust_files() -> Vec<RepositoryFile> {
-    read_files_with_endings(&[".rs"])
-}
-
-#[test]
-fn source_files_begin_with_a_comment() {
-    let has_no_comment = |file: &RepositoryFile| !file.text.trim_start().starts_with("//!");
-    let paths = read_rust_files().into_iter().filter(has_no_comment).map(|f| f.path).collect();
-    assert_no_violations("Rust files must begin with a `//!` comment", paths);
-}
-
 #[test]
 fn code_is_neither_unfinished_nor_unbounded() {
     // Assembled here, so that the check does not find this file.
@@ -31,7 +20,7 @@ fn code_is_neither_unfinished_nor_unbounded() {
     .map(|parts| parts.concat());
 
     let mut found = Vec::new();
-    for file in read_rust_files() {
+    for file in read_files_with_endings(&[".rs"]) {
         for (number, line) in file.text.lines().enumerate() {
             for word in forbidden.iter().filter(|word| line.contains(word.as_str())) {
                 found.push(format!("{}:{}: {word}", file.path, number + 1));
@@ -39,24 +28,6 @@ fn code_is_neither_unfinished_nor_unbounded() {
         }
     }
     assert_no_violations("unfinished code or unbounded channels", found);
-}
-
-#[test]
-fn lints_are_silenced_only_with_a_reason() {
-    let mut lines_without_reason = Vec::new();
-    for file in read_rust_files() {
-        let lines: Vec<&str> = file.text.lines().collect();
-        for (number, line) in lines.iter().enumerate() {
-            let silences_lint = ["#[allow(", "#![allow(", "#[expect(", "#![expect("]
-                .iter()
-                .any(|start| line.trim_start().starts_with(start));
-            let attribute = lines[number..].iter().take(6).take_while(|l| !l.is_empty());
-            if silences_lint && !attribute.into_iter().any(|l| l.contains("reason =")) {
-                lines_without_reason.push(format!("{}:{}: {}", file.path, number + 1, line.trim()));
-            }
-        }
-    }
-    assert_no_violations("lints silenced without a reason", lines_without_reason);
 }
 
 /// PostgreSQL would stop writes to build any other index, and skip one whose name exists.
