@@ -117,6 +117,12 @@ def test_method_that_fails_from_its_first_call_is_named(play):
     play(inputs, (3, alert), (30, f"absent({ANY_ALERT})"))
 
 
+def test_start_that_waits_for_the_first_leader_is_no_failure(play):
+    labels = f'{TARGET},call="Presence.read_cluster_view",network="yes",cause="demand",outcome="failed"'
+
+    play({f"frontdesk_role_calls_total{{{labels}}}": f"_x{HEALTHY_MINUTES} 7+0x30"}, (30, never(ANY_ALERT)))
+
+
 def test_method_that_mostly_works_is_not_named(play):
     inputs = method_runs("ok", count_up((HEALTHY_MINUTES + 30, 10)))
     inputs |= method_runs("failed", count_up((HEALTHY_MINUTES, 0), (30, 2)))

@@ -55,8 +55,8 @@ still goes on. On a quiet day one failure is a large share, so an alert also nee
     {{- end }}
     {{- end }}
     {{- range $kind, $metric := dict "method" "api_requests" "call" "role_calls" "statement" "sql_statements" "pool" "sql_pool_waits" }}
-    {{- /* A starting process asks its peers whether they are there yet, and a failure is a normal answer to that. */}}
-    {{- $noProbes := ternary ",call!~\"Process[.].*\"" "" (eq $kind "call") }}
+    {{- /* A starting process asks its peers and the presence group whether they are there yet, and a failure is a normal answer to that. */}}
+    {{- $noProbes := ternary ",call!~\"Process[.].*|Presence[.]read_cluster_view\"" "" (eq $kind "call") }}
     {{- $runs := printf "frontdesk_%s_total{%s,cause=~\"demand|periodic\"%s}" $metric $m $noProbes }}
     # A series appears with the first run of its operation, and increase() misses the value with
     # which it appears. A series that is new in the window therefore counts with its whole value.
