@@ -83,12 +83,15 @@ impl ReturnedSecrets {
     fn blank_plain_bytes(&mut self, bytes: &mut [u8]) {
         // `memchr` skips the bytes in between many times faster than a loop would.
         let first_letter = LINK_SECRET_PREFIX.as_bytes()[0];
+        let second_letter = LINK_SECRET_PREFIX.as_bytes()[1];
         let mut start = 0;
         while let Some(distance) = memchr::memchr3(b'@', b'%', first_letter, &bytes[start..]) {
             let at = start + distance;
             match bytes[at..] {
                 [b'@', ..] | [b'%', b'4', b'0', ..] => self.blank_signed_name(&mut bytes[..at]),
                 [b'%', ..] => {}
+                // Base64 has the first letter once in 64 bytes, and nearly always another after it.
+                [_, next, ..] if next.is_ascii_alphanumeric() && next != second_letter => {}
                 _ => self.blank_link_secret(&mut bytes[at..]),
             }
             start = at + 1;
