@@ -1,4 +1,4 @@
-//! Access: who may sign in or write, and the audit log. What these features remove outlasts a
+//! Access: accounts, sign-in, keys, blocks and the audit log. Removed access stays removed after a
 //! restore through `removals`, for the kinds in `access_kinds`.
 
 pub(crate) mod access_kinds;

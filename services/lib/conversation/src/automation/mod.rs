@@ -1,4 +1,4 @@
-//! What the desk does by itself in a conversation: routes, rules, the assistant and its actions.
+//! The desk's automation in a conversation: routes, rules, the assistant and its actions.
 //!
 //! `rules` and `queue_routes` are a site's settings, and `reactions` turns them into events. The
 //! other modules are the values that those events carry.
