@@ -70,12 +70,16 @@ fn mask_value(field: &FieldDescriptor, value: &mut Value) -> bool {
 }
 
 fn mask_text(field: &FieldDescriptor, text: &mut String) -> bool {
+    if field.full_name() == "frontdesk.v1.MessageData.json" {
+        let given = text.clone();
+        mask_card_numbers_in_json(text);
+        return *text != given;
+    }
+
     // Reading a mark decodes the field's options, which takes longer than looking at most texts.
     let needs_masking =
         has_card_number(text) && is_marked(field, "personal") && !is_marked(field, "verbatim");
-    if needs_masking && field.full_name() == "frontdesk.v1.MessageData.json" {
-        mask_card_numbers_in_json(text);
-    } else if needs_masking {
+    if needs_masking {
         text.mask_card_numbers();
     }
     needs_masking

@@ -2,6 +2,7 @@
 
 pub mod email_address;
 pub mod files;
+pub(crate) mod json_text;
 pub mod localized_text;
 pub mod messages;
 pub mod payment_cards;

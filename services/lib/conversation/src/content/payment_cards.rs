@@ -5,6 +5,7 @@
 //! `MaskCardNumbers` for `Command` from these marks, and the desk reads them in each request.
 
 use crate::content::email_address::EmailAddress;
+use crate::content::json_text::{JsonValueKind, replace_json_values};
 use frontdesk_core::ids::FieldId;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -42,14 +43,18 @@ pub fn has_card_number(text: &str) -> bool {
 
 /// Keeps the JSON valid, because a card that it has as a number becomes a text.
 pub fn mask_card_numbers_in_json(json: &mut String) {
-    if !has_card_number(json) {
+    // Escapes such as `\n` and `\u00a0` hide a card from a look at the raw text.
+    if !json.contains('\\') && !has_card_number(json) {
         return;
     }
-    match serde_json::from_str::<Value>(json) {
-        Ok(mut value) => {
-            value.mask_card_numbers();
-            *json = value.to_string();
-        }
+
+    let masked = replace_json_values(json, |value, kind| {
+        let may_be_card = kind == JsonValueKind::Text || value.parse::<u64>().is_ok();
+        if may_be_card { with_masked_cards(value) } else { None }
+    });
+    match masked {
+        Ok(Some(masked)) => *json = masked,
+        Ok(None) => {}
         Err(_) => json.mask_card_numbers(),
     }
 }
@@ -290,14 +295,23 @@ mod tests {
 
     #[test]
     fn masked_json_stays_json() {
-        let mut json =
-            r#"{"card":4242424242424242,"note":["is 4242 4242 4242 4242"],"n":7}"#.into();
-        mask_card_numbers_in_json(&mut json);
-
-        let masked = serde_json::json!({
-            "card": "XXXXXXXXXXXX4242", "note": ["is XXXX XXXX XXXX 4242"], "n": 7
-        });
-        assert_eq!(serde_json::from_str::<Value>(&json).unwrap(), masked);
+        for (json, expected) in [
+            (
+                r#"{"z": 4242424242424242, "a": ["is 4242 4242 4242 4242"], "n": 7}"#,
+                r#"{"z": "XXXXXXXXXXXX4242", "a": ["is XXXX XXXX XXXX 4242"], "n": 7}"#,
+            ),
+            (
+                r#"[123456789012345678901234567890, 1.10, -0.4242424242424242e+3, 4242424242424242]"#,
+                r#"[123456789012345678901234567890, 1.10, -0.4242424242424242e+3, "XXXXXXXXXXXX4242"]"#,
+            ),
+            (r#"{"4242\n4242\t4242 \uff14242": true}"#, r#"{"XXXX\nXXXX\tXXXX 4242": true}"#),
+            (r#"["caf\u00e9 \"1\"", false]"#, r#"["caf\u00e9 \"1\"", false]"#),
+            ("{4242424242424242", "{XXXXXXXXXXXX4242"),
+        ] {
+            let mut masked = json.to_owned();
+            mask_card_numbers_in_json(&mut masked);
+            assert_eq!(masked, expected);
+        }
     }
 
     #[test]

@@ -3,12 +3,12 @@
 use super::finders::{FoldedText, find_addresses, find_phone_numbers};
 use super::{CheckVerdict, MessageToCheck, NamedText, TextForm};
 use crate::automation::queue_routes::{WordFilter, WordIndex};
+use crate::content::json_text::{JsonValueKind, replace_json_values};
 use crate::content::messages::{escape_markdown, markdown_to_text};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::setting_schema::{Format, MaxBytes};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -175,25 +175,13 @@ impl PreparedCheck {
         }
     }
 
-    /// Replaces only the strings that it masks, so that no number loses a digit.
+    /// A number stays, because an app's id or amount would often pass for a phone number.
     fn mask_json(&self, json: &str) -> Option<String> {
-        let mut masked = String::new();
-        let mut copied = 0;
-        let mut end = 0;
-        while let Some(offset) = json[end..].find('"') {
-            let start = end + offset;
-            let mut strings =
-                serde_json::Deserializer::from_str(&json[start..]).into_iter::<String>();
-            let Some(Ok(string)) = strings.next() else { return self.mask_plain(json) };
-            end = start + strings.byte_offset();
-
-            if let Some(changed) = self.mask_plain(&string) {
-                masked.push_str(&json[copied..start]);
-                masked.push_str(&Value::String(changed).to_string());
-                copied = end;
-            }
-        }
-        (copied > 0).then(|| masked + &json[copied..])
+        let masked = replace_json_values(json, |value, kind| match kind {
+            JsonValueKind::Text => self.mask_plain(value),
+            JsonValueKind::Number => None,
+        });
+        masked.unwrap_or_else(|_| self.mask_plain(json))
     }
 
     fn find_contacts(&self, text: &str) -> Vec<Range<usize>> {
