@@ -194,6 +194,17 @@ def revoked_api_key(server):
     )
 
 
+def signed_out_phone(server):
+    request = {"siteKey": server.ready["siteKey"]}
+    token = server.call("POST", "/v1/auth:issueVisitorToken", request)["token"]
+    phone = {"token": "phone-of-ada"}
+    send_frame(server, token, "registerDevice", phone | {"platform": "DEVICE_PLATFORM_FCM"})
+    return (
+        lambda: send_frame(server, token, "unregisterDevice", phone),
+        lambda: "fcmDeviceCount" in server.call("GET", "/v1/appPush"),
+    )
+
+
 def rotated_identity_secret(server):
     claims = {"sub": "ada", "exp": int(time.time()) + 3_000}
     token = jwt.encode(claims, server.identity_secret)
@@ -349,6 +360,7 @@ REMOVALS = [
     replaced_password_link,
     unlinked_identity,
     revoked_api_key,
+    signed_out_phone,
     rotated_identity_secret,
     deleted_webhook,
     replaced_sender,

@@ -3,7 +3,7 @@
 
 use crate::access::removals::AccessKind;
 use crate::access::{accounts, api_keys, blocks, sign_in};
-use crate::customers::opt_outs;
+use crate::customers::{app_push, opt_outs};
 use crate::knowledge::articles;
 use crate::sites::{configuration, deletion};
 use crate::team::rooms;
@@ -24,6 +24,7 @@ const ACCESS_KINDS: &[&dyn AccessKind] = &[
     &rooms::access_kind::RoomMemberships,
     &blocks::access_kind::BlockedVisitors,
     &articles::withdrawals::WithdrawnArticles,
+    &app_push::access_kind::SignedOutDevices,
 ];
 
 /// Each with the courier's table that it reads.
@@ -56,11 +57,12 @@ mod tests {
     use std::collections::BTreeSet;
 
     /// The table that each kind reads.
-    const TABLES_OF_KINDS: [(&str, &str); 13] = [
+    const TABLES_OF_KINDS: [(&str, &str); 14] = [
         ("accounts", "accounts"),
         ("api_keys", "sites"),
         ("blocks", "visitor_blocks"),
         ("deleted_site", "deleted_sites"),
+        ("devices", "ended_registrations"),
         ("identities", "identity_bindings"),
         ("password_links", "password_links"),
         ("passwords", "accounts"),
@@ -73,21 +75,22 @@ mod tests {
     ];
 
     /// A restore brings their access back. The handbook's page on restores must say so.
-    const TABLES_BEYOND_THE_LOG: &str = "conversation_links customer_devices customer_visitors
+    const TABLES_BEYOND_THE_LOG: &str = "conversation_links customer_visitors
         encryption_keys import_jobs released_addresses";
 
     /// Their rows let nobody in, or only together with an account, a sign-in or another kind.
     const TABLES_WITHOUT_ACCESS: &str = "api_key_uses article_pictures article_revisions
         article_vectors article_versions articles assistant_tests attachments audit calls
         canned_replies change_counter change_log companies company_keys config_versions
-        conversations_of_erased_customers customer_terms customers deleted_conversations
-        dismissed_notifications email_signatures encryption_key_holders erased_visitors
-        feature_revisions health_entries help_signals import_report_lines imported_conversations
-        inbox inbox_clocks kept_out_emails known_access logged_erasures member_keys model_calls
-        notification_choices pending_removals push_subscriptions queued_tasks report_shares
-        report_sums request_ids resolved_by_term review_comments reviews room_messages room_reads
-        room_revisions rooms rule_counts saved_views seen_origins sent_emails setup site_images
-        sorted_questions stale_report_periods tag_renames website_sources websites";
+        conversations_of_erased_customers customer_devices customer_terms customers
+        deleted_conversations dismissed_notifications email_signatures encryption_key_holders
+        erased_visitors feature_revisions health_entries help_signals import_report_lines
+        imported_conversations inbox inbox_clocks kept_out_emails known_access logged_erasures
+        member_keys model_calls notification_choices pending_removals push_subscriptions
+        queued_tasks report_shares report_sums request_ids resolved_by_term review_comments reviews
+        room_messages room_reads room_revisions rooms rule_counts saved_views seen_origins
+        sent_emails setup site_images sorted_questions stale_report_periods tag_renames
+        website_sources websites";
 
     /// A restore takes these back to their earlier state.
     const SETTINGS_WITHOUT_ACCESS: &str = "assistant away_after_missed calendars consent

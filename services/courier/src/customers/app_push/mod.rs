@@ -30,7 +30,6 @@ mod texts;
 use crate::follow::{CourierJob, Subscriber};
 use crate::{CourierContext, CourierStartError};
 use frontdesk_core::ids::{SiteId, VisitorId};
-use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::customers::app_push::{AppDevice, hash_device_token};
 use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_desk_rpc::app_pushes::AppPushes;
@@ -94,12 +93,8 @@ impl AppPushes for AppPushJob {
         visitor: VisitorId,
         token: &str,
     ) -> Result<(), ApiError> {
-        let for_ever = Timestamp::from_millis(u64::MAX);
-        Ok(self
-            .context
-            .store
-            .remove_device(site, visitor, hash_device_token(token), for_ever)
-            .await?)
+        let now = self.context.clock.now();
+        Ok(self.context.store.sign_out_device(site, visitor, hash_device_token(token), now).await?)
     }
 
     async fn move_devices(

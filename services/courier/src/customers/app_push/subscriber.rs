@@ -207,7 +207,7 @@ impl AppPushSubscriber {
             }
             Err(FailureKind::DeadToken { since }) => {
                 let registered_until = since.unwrap_or(stored.registered_at);
-                store.remove_device(site, visitor, token_hash, registered_until).await?;
+                store.remove_dead_device(site, visitor, token_hash, registered_until).await?;
             }
             Err(FailureKind::Rejected) => self.deliveries.put(key, finished),
             Err(kind @ (FailureKind::Passing { .. } | FailureKind::StaleAuthorization)) => {

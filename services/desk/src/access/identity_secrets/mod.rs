@@ -9,7 +9,6 @@ use frontdesk_desk_core::access::audit::{AuditAction, AuditAuthor};
 use frontdesk_desk_core::access::identity::sign_in_settings::{
     IdentitySecretRecord, MAX_IDENTITY_SECRETS,
 };
-use frontdesk_desk_store::sql;
 use serde_json::json;
 
 pub(crate) async fn store_identity_secret(
@@ -71,10 +70,5 @@ async fn end_pushes_under_secret(
         return Ok(());
     };
 
-    let delete = sql!(
-        "DELETE FROM customer_devices WHERE site = $1 AND registered_at >= $2",
-        site,
-        secret.created_at
-    );
-    Ok(desk.store.execute(delete).await?)
+    Ok(desk.store.sign_out_devices_since(site, secret.created_at, now).await?)
 }

@@ -1,6 +1,7 @@
 //! A site's credentials for APNs and FCM, and the sign-out of a customer's devices. No answer of the
 //! API has a private key. The courier sends the pushes.
 
+pub(crate) mod access_kind;
 mod credentials;
 
 use crate::customers::records::resolve_customer_id;
@@ -188,7 +189,7 @@ async fn delete_customer_devices(
     call.audit(visitors[0], json!({ "devices": deleted_count })).await?;
 
     for &visitor in &visitors {
-        store.erase_devices_of(call.site(), visitor).await?;
+        store.sign_out_devices_of(call.site(), visitor, call.author.at).await?;
     }
     clear_badges(&call, devices).await;
     Ok(v1::DeleteCustomerDevicesResponse { deleted_count })

@@ -12,7 +12,10 @@ const LEFT_OUT: &[(&str, &str)] = &[
     ("The connections of customers to messengers, and bounced addresses", ""),
     ("Opt-outs of addresses that no customer has, such as those of erased customers", ""),
     ("Blocked visitors, and the list of erased customers", "visitor_blocks erased_visitors"),
-    ("The phones that get pushes. An app registers again at its next start", "customer_devices"),
+    (
+        "The phones that get pushes. An app registers again at its next start",
+        "customer_devices ended_registrations",
+    ),
     ("Earlier versions of articles", "article_versions"),
     ("Websites that the assistant reads, and their pages", "websites website_sources"),
     ("Saved tests of the assistant", "assistant_tests"),

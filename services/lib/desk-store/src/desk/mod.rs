@@ -51,7 +51,7 @@ pub use change_attempts::ChangeAttempts;
 pub use companies::COMPANY_OF_INBOX_ROW;
 pub use customers::empty_customer_record;
 pub use database::DeskDatabase;
-pub use devices::StoredDevice;
+pub use devices::{EndedRegistration, StoredDevice};
 pub use encryption::{
     HeldKeys, KEY_REPORT_INTERVAL, KeyHolder, KeyRotationError, UnreadableSecret,
 };

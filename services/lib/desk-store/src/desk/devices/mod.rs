@@ -1,6 +1,10 @@
 //! The customers' phones. A token belongs to one visitor at a time, because a phone must not show
 //! the messages of its previous user.
 
+mod endings;
+
+pub use endings::EndedRegistration;
+
 use super::database::DeskDatabase;
 use super::error::StoreResult;
 use super::{
@@ -19,13 +23,19 @@ use prost::Message as _;
 
 pub(super) const TABLES: FeatureTables = FeatureTables {
     schema: Some(frontdesk_store::schema!("devices")),
-    personal_data: &[PersonalData::Erased {
-        tables: &["customer_devices"],
-        export: CustomerExport::With(|database, customer| {
-            Box::pin(export_devices(database, customer))
-        }),
-        erase: |database, erasure| Box::pin(erase_devices(database, erasure)),
-    }],
+    personal_data: &[
+        PersonalData::Erased {
+            tables: &["customer_devices"],
+            export: CustomerExport::With(|database, customer| {
+                Box::pin(export_devices(database, customer))
+            }),
+            erase: |database, erasure| Box::pin(erase_devices(database, erasure)),
+        },
+        PersonalData::Kept {
+            tables: &["ended_registrations"],
+            reason: "they name no customer, and keep a restore from undoing a sign-out",
+        },
+    ],
 };
 
 /// An app registers at each start, so this device has not been used for so long.
@@ -50,6 +60,7 @@ impl DeskDatabase {
         device: &AppDevice,
         now: Timestamp,
     ) -> StoreResult<()> {
+        let token_hash = hash_device_token(&device.token);
         let upsert = sql!(
             "INSERT INTO customer_devices AS known
                 (site, token_hash, visitor, platform, registered_at, token, language)
@@ -58,14 +69,15 @@ impl DeskDatabase {
                 badge = CASE WHEN known.visitor = $3 THEN known.badge END,
                 visitor = $3, platform = $4, registered_at = $5, token = $6, language = $7",
             site,
-            hash_device_token(&device.token),
+            token_hash,
             visitor,
             as_name(&device.platform),
             now,
             device.token,
             device.language,
         );
-        self.transaction(vec![upsert, trim_devices(site, visitor)]).await.map(drop)
+        let note = endings::note_previous_user(site, visitor, token_hash, now);
+        self.transaction(vec![note, upsert, trim_devices(site, visitor)]).await.map(drop)
     }
 
     pub async fn move_devices(
@@ -126,7 +138,7 @@ impl DeskDatabase {
     }
 
     /// Spares a device that has been registered again since `registered_until`.
-    pub async fn remove_device(
+    pub async fn remove_dead_device(
         &self,
         site: &SiteId,
         visitor: VisitorId,
@@ -144,7 +156,7 @@ impl DeskDatabase {
         self.execute(delete).await
     }
 
-    pub async fn erase_devices_of(&self, site: &SiteId, visitor: VisitorId) -> StoreResult<()> {
+    async fn erase_devices_of(&self, site: &SiteId, visitor: VisitorId) -> StoreResult<()> {
         const ROWS: &str = "WHERE site = $1 AND visitor = $2";
         let clear =
             sql!("UPDATE customer_devices SET token = '', language = '' {ROWS}", site, visitor);
@@ -191,6 +203,7 @@ async fn erase_devices(database: DeskDatabase, erasure: DataErasure<'_>) -> Stor
             Ok(())
         }
         ErasureTarget::Expired { now, .. } => {
+            database.forget_old_endings(site, now).await?;
             database.erase_devices_before(site, now - DEVICE_LIFETIME).await
         }
         ErasureTarget::Message { .. } | ErasureTarget::Conversations { .. } => Ok(()),
@@ -248,7 +261,7 @@ mod tests {
         assert_eq!(list(ada).await.pop(), Some((20, Some(3))));
         desk.put_device(&site, ben, &device(11), at(21)).await.unwrap();
         assert_eq!(desk.set_device_badge(&site, ada, last, Some(4)).await, Ok(false));
-        desk.remove_device(&site, ben, last, at(20)).await.unwrap();
+        desk.remove_dead_device(&site, ben, last, at(20)).await.unwrap();
         assert_eq!(list(ben).await, [(21, None)]);
 
         desk.erase_devices_before(&site, at(10)).await.unwrap();

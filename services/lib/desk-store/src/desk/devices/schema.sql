@@ -17,3 +17,14 @@ CREATE TABLE customer_devices (
 CREATE INDEX customer_devices_of_visitor ON customer_devices (site, visitor);
 CREATE INDEX customer_devices_by_time ON customer_devices (site, registered_at);
 /*postgres ALTER TABLE customer_devices ALTER COLUMN token SET STATISTICS 0;*/
+
+-- The registrations that have ended lately, so that the erasure log learns of them.
+CREATE TABLE ended_registrations (
+    site text NOT NULL REFERENCES sites (id),
+    -- Empty for all devices of the site.
+    token_hash bytea NOT NULL,
+    registered_from bigint NOT NULL,
+    registered_until bigint NOT NULL,
+    ended_at bigint NOT NULL,
+    PRIMARY KEY (site, ended_at, token_hash, registered_from)
+);
