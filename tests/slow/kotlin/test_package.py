@@ -15,7 +15,7 @@ from servers import REPOSITORY, run_program
 
 PACKAGE = REPOSITORY / "proto/clients/kotlin"
 KOTLIN_VERSION = re.search(r"<kotlin.version>(.*)<", (PACKAGE / "pom.xml").read_text())[1]
-DEPENDENCY_PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1"
+DEPENDENCY_PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0"
 KOTLIN_BUILD = f"""
 <build><sourceDirectory>src</sourceDirectory><plugins><plugin>
   <groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-maven-plugin</artifactId>
@@ -24,7 +24,7 @@ KOTLIN_BUILD = f"""
 """
 PROGUARD = """
 <dependencies><dependency>
-  <groupId>com.guardsquare</groupId><artifactId>proguard-base</artifactId><version>7.7.0</version>
+  <groupId>com.guardsquare</groupId><artifactId>proguard-base</artifactId><version>7.10.0</version>
 </dependency></dependencies>
 """
 
@@ -84,7 +84,9 @@ def shrunk_app(maven_app, tmp_path):
     java_home = Path(shutil.which("javac")).resolve().parents[1]
     # Android has no javax.naming, so the rules must cope without it.
     for module in ["java.base", "java.logging", "java.sql", "jdk.unsupported"]:
-        rules.append(f"-libraryjars {java_home}/jmods/{module}.jmod(!**.jar;!module-info.class)")
+        image = java_home / "lib/modules"
+        run("jimage", "extract", "--dir=jdk", f"--include=regex:/{module}/.*", image, cwd=tmp_path)
+        rules.append(f"-libraryjars jdk/{module}(!module-info.class)")
     for jar in filter(zipfile.is_zipfile, maven_app):
         with zipfile.ZipFile(jar) as archive:
             names = [one for one in archive.namelist() if re.match(r"META-INF/proguard/.", one)]
@@ -116,8 +118,9 @@ def gradle_app(tmp_path_factory):
 
 
 async def assert_example_chats(frontdesk, *command):
-    arguments = [frontdesk.url, frontdesk.site_key]
-    async with frontdesk.agent() as alex, run_program(*command, *arguments) as example:
+    # The JVM writes a warning to stderr, because Protobuf's library uses sun.misc.Unsafe.
+    program = run_program(*command, frontdesk.url, frontdesk.site_key, stderr=None)
+    async with frontdesk.agent() as alex, program as example:
         assert (await example.stdout.readline()).endswith(b": When are you open?\n")
         await (await anext(alex.chats())).send("From 9 to 5.")
         assert await example.stdout.readline() == b"Alex: From 9 to 5.\n"

@@ -72,14 +72,14 @@ class Frontdesk:
 
 
 @asynccontextmanager
-async def run_program(*command, cwd=None, **variables):
+async def run_program(*command, cwd=None, stderr=subprocess.STDOUT, **variables):
     """Kills the program and its children at the end of the block."""
     process = await asyncio.create_subprocess_exec(
         *command,
         cwd=cwd,
         env=ENVIRONMENT | variables,
         stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
+        stderr=stderr,
         start_new_session=True,
     )
     try:
