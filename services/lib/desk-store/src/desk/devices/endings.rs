@@ -62,23 +62,6 @@ impl DeskDatabase {
         self.transaction(vec![note, delete]).await.map(drop)
     }
 
-    pub async fn sign_out_devices_of(
-        &self,
-        site: &SiteId,
-        visitor: VisitorId,
-        now: Timestamp,
-    ) -> StoreResult<()> {
-        let note = sql!(
-            "{INSERT_ENDING} SELECT site, token_hash, 0, registered_at, $3::bigint
-            FROM customer_devices WHERE site = $1 AND visitor = $2 ON CONFLICT DO NOTHING",
-            site,
-            visitor,
-            now,
-        );
-        self.execute(note).await?;
-        self.erase_devices_of(site, visitor).await
-    }
-
     /// Signs out all devices of the site that have registered since that time.
     pub async fn sign_out_devices_since(
         &self,
@@ -134,6 +117,16 @@ impl DeskDatabase {
         );
         self.execute(delete).await
     }
+}
+
+pub(super) fn note_all_devices(site: &SiteId, visitor: VisitorId, now: Timestamp) -> Statement {
+    sql!(
+        "{INSERT_ENDING} SELECT site, token_hash, 0, registered_at, $3::bigint
+        FROM customer_devices WHERE site = $1 AND visitor = $2 ON CONFLICT DO NOTHING",
+        site,
+        visitor,
+        now,
+    )
 }
 
 /// A new user of a phone ends the registration of its previous one, who may not have signed out.

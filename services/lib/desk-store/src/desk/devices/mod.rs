@@ -156,6 +156,16 @@ impl DeskDatabase {
         self.execute(delete).await
     }
 
+    pub async fn sign_out_devices_of(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+        now: Timestamp,
+    ) -> StoreResult<()> {
+        self.execute(endings::note_all_devices(site, visitor, now)).await?;
+        self.erase_devices_of(site, visitor).await
+    }
+
     async fn erase_devices_of(&self, site: &SiteId, visitor: VisitorId) -> StoreResult<()> {
         const ROWS: &str = "WHERE site = $1 AND visitor = $2";
         let clear =
