@@ -13,7 +13,7 @@ use tokio::signal::unix::{SignalKind, signal};
 struct Arguments {
     #[command(subcommand)]
     task: Task,
-    /// Store the figures in the results file, in the place of earlier ones of the same cases, and
+    /// Store the figures in the results file, in the place of earlier runs of the same name, and
     /// write the page beside it again
     #[arg(long, global = true)]
     record: bool,
@@ -119,6 +119,10 @@ async fn run_task(arguments: Arguments) -> BenchResult<ExitCode> {
 }
 
 async fn measure(measurement: Measurement, records: bool, path: &Path) -> BenchResult<ExitCode> {
+    if records {
+        check_results_file(path)?;
+    }
+
     let mut interrupts = signal(SignalKind::interrupt())?;
     let mut terminations = signal(SignalKind::terminate())?;
     // A signal drops the measurement, which stops its servers and removes their folders.
@@ -133,12 +137,21 @@ async fn measure(measurement: Measurement, records: bool, path: &Path) -> BenchR
         let mut results = ResultsFile::read(path)?;
         results.replace_runs(runs);
         results.write(path)?;
+        println!("The figures are in {}.", path.display());
         // A results file elsewhere has no page.
         if documents::has_page(path) {
             documents::write_documents(path)?;
         }
     }
     Ok(if has_missed_aim { ExitCode::from(EXIT_AIM_MISSED) } else { ExitCode::SUCCESS })
+}
+
+/// A measurement can take an hour, so a wrong path must show before it.
+fn check_results_file(path: &Path) -> BenchResult {
+    if documents::has_page(path) {
+        return documents::write_documents(path);
+    }
+    ResultsFile::read(path)?.write(path)
 }
 
 #[cfg(test)]

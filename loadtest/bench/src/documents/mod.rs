@@ -46,13 +46,17 @@ pub fn has_page(results_path: &Path) -> bool {
 /// Rewrites the page and its pictures.
 pub fn write_documents(results_path: &Path) -> BenchResult {
     for (path, text) in render_documents(results_path)? {
-        std::fs::write(path, text)?;
+        let written = std::fs::write(&path, text);
+        written.map_err(|error| format!("cannot write {}: {error}", path.display()))?;
     }
     Ok(())
 }
 
 /// Returns each file with the text that it should have.
 fn render_documents(results_path: &Path) -> BenchResult<Vec<(PathBuf, String)>> {
+    if !results_path.exists() {
+        return Err(format!("there is no file {}", results_path.display()).into());
+    }
     let results = ResultsFile::read(results_path)?;
     let page_path = results_path.with_file_name(PAGE);
     let page = std::fs::read_to_string(&page_path);

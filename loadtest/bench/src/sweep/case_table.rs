@@ -11,7 +11,7 @@
 use crate::BenchResult;
 use crate::schema::{all_methods, find_http_route, find_method, live_requests};
 use crate::server::Database;
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -62,7 +62,22 @@ pub(super) struct Step {
     /// Leaves an endless stream after so many messages.
     pub(super) max_messages: Option<usize>,
     /// Runs after the case, and may name `${answer}`. It keeps the site within its limits.
+    #[serde(default, deserialize_with = "read_inner_step")]
     pub(super) undo: Option<Box<Step>>,
+}
+
+/// `Step` cannot reject unknown keys itself, because cases and subjects have theirs beside its own.
+fn read_inner_step<'de, D: Deserializer<'de>, T: From<Step>>(
+    deserializer: D,
+) -> Result<Option<T>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(deny_unknown_fields)]
+    struct InnerStep {
+        #[serde(flatten)]
+        step: Step,
+    }
+
+    Ok(Some(InnerStep::deserialize(deserializer)?.step.into()))
 }
 
 /// A thing that requests name. It is the answer of its step.
@@ -90,6 +105,7 @@ pub(super) struct Case {
     /// Tells the cases of one operation apart.
     variant: Option<String>,
     /// A second step of the same measurement, because the first leaves work to it.
+    #[serde(default, deserialize_with = "read_inner_step")]
     pub(super) then: Option<Step>,
     /// A placeholder that says how many calls make up one operation.
     pub(super) times: Option<String>,
@@ -222,32 +238,44 @@ impl Case {
 
 impl CaseTable {
     pub(super) fn built_in() -> BenchResult<Self> {
-        Self::parse(BUILT_IN_FILES)
-    }
-
-    pub(super) fn read_files(paths: &[PathBuf]) -> BenchResult<Self> {
-        let mut texts = Vec::new();
-        for path in paths {
-            let text = std::fs::read_to_string(path);
-            texts.push(text.map_err(|error| format!("cannot read {}: {error}", path.display()))?);
-        }
-        Self::parse(texts.iter().map(String::as_str))
-    }
-
-    fn parse<'a>(texts: impl IntoIterator<Item = &'a str>) -> BenchResult<Self> {
         let mut table = Self::default();
-        for text in texts {
-            let part: Self = toml::from_str(text)?;
-            table.setup.extend(part.setup);
-            table.cases.extend(part.cases);
-            table.not_measured.extend(part.not_measured);
-            for (name, subject) in part.subjects {
-                if table.subjects.insert(name.clone(), subject).is_some() {
-                    return Err(format!("two subjects have the name {name}").into());
-                }
-            }
+        for text in BUILT_IN_FILES {
+            table.add_file(text)?;
         }
         Ok(table)
+    }
+
+    /// Their cases may name the built-in subjects.
+    pub(super) fn read_files(paths: &[PathBuf]) -> BenchResult<Self> {
+        let mut table = Self { cases: Vec::new(), not_measured: Vec::new(), ..Self::built_in()? };
+        for path in paths {
+            let text = std::fs::read_to_string(path);
+            let text = text.map_err(|error| format!("cannot read {}: {error}", path.display()))?;
+            table.add_file(&text).map_err(|error| format!("in {}: {error}", path.display()))?;
+        }
+        Ok(table)
+    }
+
+    fn add_file(&mut self, text: &str) -> BenchResult {
+        let part: Self = toml::from_str(text)?;
+        self.setup.extend(part.setup);
+        self.not_measured.extend(part.not_measured);
+        for (name, subject) in part.subjects {
+            if self.subjects.insert(name.clone(), subject).is_some() {
+                return Err(format!("two subjects have the name {name}").into());
+            }
+        }
+
+        for case in part.cases {
+            if let Operation::Method(name) = Operation::parse(&case.step.operation) {
+                find_method(name)?;
+            }
+            if self.cases.iter().any(|other| other.name() == case.name()) {
+                return Err(format!("a second case of {} needs a `variant`", case.name()).into());
+            }
+            self.cases.push(case);
+        }
+        Ok(())
     }
 
     pub(super) fn count_unmeasured(&self) -> usize {
@@ -295,7 +323,8 @@ mod tests {
             cases = [{ do = "GetCustomer" }, { do = "live send" }]
             not_measured = [{ operations = ["SignIn", "GetCustomer", "Gone"], reason = "Because." }]
         "#;
-        let table = CaseTable::parse([text]).unwrap();
+        let mut table = CaseTable::default();
+        table.add_file(text).unwrap();
 
         let problems = table.check_coverage(&["frontdesk new".to_owned()]).unwrap_err().to_string();
 
@@ -308,15 +337,27 @@ mod tests {
     }
 
     #[test]
-    fn misspelt_key_is_rejected() {
-        assert!(CaseTable::parse([r#"cases = [{ do = "GetCustomer", grows = "site" }]"#]).is_err());
+    fn mistake_in_a_case_is_named() {
+        for (cases, problem) in [
+            (r#"{ do = "GetCustomer", grows = "site" }"#, "`grows`"),
+            (r#"{ do = "GetCustomer", undo = { do = "GetSite", exepct = "/a" } }"#, "`exepct`"),
+            (r#"{ do = "GetCustomer", then = { do = "GetSite", whith = {} } }"#, "`whith`"),
+            (r#"{ do = "GetCustomers" }"#, "no method GetCustomers"),
+            (r#"{ do = "GetCustomer" }, { do = "GetCustomer" }"#, "needs a `variant`"),
+        ] {
+            let error = CaseTable::default().add_file(&format!("cases = [{cases}]")).unwrap_err();
+            assert!(error.to_string().contains(problem), "{error}");
+        }
     }
 
     #[test]
-    fn built_in_cases_have_different_names() {
-        let mut names = BTreeSet::new();
-        for case in CaseTable::built_in().unwrap().cases {
-            assert!(names.insert(case.name()), "{} needs a variant", case.name());
-        }
+    fn own_case_may_name_a_built_in_subject() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, r#"cases = [{ do = "CreateNote" }]"#).unwrap();
+
+        let table = CaseTable::read_files(&[file.path().to_owned()]).unwrap();
+
+        assert_eq!(table.cases.len(), 1);
+        assert!(table.subjects.contains_key("conversation_id"));
     }
 }

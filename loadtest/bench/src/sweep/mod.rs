@@ -52,7 +52,7 @@ pub struct SweepArgs {
     /// Count SQL rows and statements on small sites, and time nothing
     #[arg(long)]
     quick: bool,
-    /// Conversations of the usual site [default: 2000, or 100 with --quick]
+    /// Conversations of the usual site, from 20 to 100000 [default: 2000, or 100 with --quick]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(20..=100_000))]
     conversations: Option<u32>,
     /// The texts and the history of the sites follow from it
@@ -68,15 +68,25 @@ pub struct SweepArgs {
     /// The requests of a live connection use the WebSocket with `http`
     #[arg(long, value_enum, value_delimiter = ',', default_value = "http,grpc")]
     transport: Vec<ApiTransport>,
-    /// Run only the cases whose name contains this text. May be repeated
+    /// Run only the cases whose name contains this text, in this spelling. May be repeated
     #[arg(long, value_name = "TEXT")]
     only: Vec<String>,
     /// Leave out the commands and the long jobs, which have no aim in milliseconds
     #[arg(long)]
     without_jobs: bool,
-    /// Run the cases of this file instead of the built-in ones. May be repeated
+    /// Run the cases of this file instead of the built-in ones, whose subjects stay. May be repeated
     #[arg(long, value_name = "FILE")]
     cases: Vec<PathBuf>,
+}
+
+impl SweepArgs {
+    /// Ends the name of a run, so that recording a part never replaces the whole.
+    fn describe_selection(&self) -> String {
+        let only = self.only.iter().map(|text| format!(":only-{text}"));
+        let files = self.cases.iter().map(|path| format!(":cases-{}", path.display()));
+        let jobs = self.without_jobs.then(|| ":without-jobs".to_owned());
+        only.chain(files).chain(jobs).collect()
+    }
 }
 
 pub async fn run_sweep(arguments: SweepArgs) -> BenchResult<Vec<Run>> {
@@ -87,6 +97,12 @@ pub async fn run_sweep(arguments: SweepArgs) -> BenchResult<Vec<Run>> {
     } else {
         CaseTable::read_files(&arguments.cases)?
     };
+
+    for text in &arguments.only {
+        if !table.cases.iter().any(|case| case.name().contains(text)) {
+            return Err(format!("no case has `{text}` in its name").into());
+        }
+    }
 
     let stand_in = StandIn::start().await?;
     let default_size = if arguments.quick { QUICK_CONVERSATIONS } else { TIMED_CONVERSATIONS };
@@ -108,7 +124,7 @@ pub async fn run_sweep(arguments: SweepArgs) -> BenchResult<Vec<Run>> {
             };
             let report = sweep_two_sites(&settings, &table, &arguments).await?;
             println!("{}", report.format_text());
-            runs.push(report.to_run());
+            runs.push(report.to_run(&arguments.describe_selection()));
         }
     }
     Ok(runs)

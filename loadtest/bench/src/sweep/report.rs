@@ -50,13 +50,18 @@ impl SweepReport {
         for (name, error) in &self.failures {
             text += &format!("FAILED: {name}: {error}\n");
         }
-        text + &format!(
-            "{} cases measured, {} of them above an aim, {} failed. {} operations have no case.",
+        text += &format!(
+            "{} cases measured, {} of them above an aim, {} failed.",
             self.comparisons.len(),
             self.count_misses(),
             self.failures.len(),
-            self.unmeasured_count,
-        )
+        );
+        match self.unmeasured_count {
+            0 => text,
+            count => {
+                format!("{text} The table leaves out {count} operations, each with its reason.")
+            }
+        }
     }
 
     fn count_misses(&self) -> usize {
@@ -115,7 +120,7 @@ impl SweepReport {
         format_text_table(header, rows)
     }
 
-    pub(super) fn to_run(&self) -> Run {
+    pub(super) fn to_run(&self, selection: &str) -> Run {
         let has_new_miss = self.comparisons.iter().any(Comparison::is_unexpected_miss);
         let mut figures = vec![
             Figure::number("cases", self.comparisons.len() as f64, ""),
@@ -136,7 +141,7 @@ impl SweepReport {
             }
             figures.extend(cells.into_iter().map(|cell| cell.in_row(&comparison.name)));
         }
-        Run::new("sweep", &self.title, figures)
+        Run::new("sweep", &format!("{}{selection}", self.title), figures)
     }
 }
 
