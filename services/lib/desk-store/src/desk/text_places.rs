@@ -6,6 +6,7 @@ use super::error::StoreResult;
 use super::feature_tables::TextPlace;
 use super::{Row, as_json};
 use frontdesk_core::ids::SiteId;
+use frontdesk_store::dialect::Dialect;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
@@ -30,7 +31,8 @@ macro_rules! searched_texts {
                     SELECT DISTINCT name, source, links FROM texts
                     WHERE body IS NULL OR EXISTS (SELECT 1
                         FROM /*sqlite json_each*/ /*postgres json_array_elements_text*/ ($2::text::json)
-                        WHERE /*sqlite instr*/ /*postgres strpos*/ (lower(body), value) > 0)
+                        WHERE /*sqlite CAST(body AS text) LIKE value ESCAPE '!'*/
+                            /*postgres strpos(lower(body), value) > 0*/)
                     LIMIT $3",
                     site,
                     words,
@@ -55,9 +57,21 @@ impl DeskDatabase {
         place: TextPlace,
         words: &BTreeSet<String>,
     ) -> StoreResult<Vec<FoundText>> {
-        // PostgreSQL rejects NUL.
-        let words = Vec::from_iter(words.iter().map(|w| w.replace('\0', " ").to_ascii_lowercase()));
+        let dialect = self.driver.dialect();
+        let words = Vec::from_iter(words.iter().map(|word| to_searched_form(word, dialect)));
         self.fetch_all((place.search)(site, as_json(&words)).long_read(), read_found_text).await
+    }
+}
+
+/// SQLite's `LIKE` ignores the case without copying each text, so it is faster than `instr`.
+fn to_searched_form(word: &str, dialect: Dialect) -> String {
+    // PostgreSQL rejects NUL.
+    let word = word.replace('\0', " ").to_ascii_lowercase();
+    match dialect {
+        Dialect::Postgres => word,
+        Dialect::Sqlite => {
+            format!("%{}%", word.replace('!', "!!").replace('%', "!%").replace('_', "!_"))
+        }
     }
 }
 
@@ -67,4 +81,36 @@ fn read_found_text(row: &mut Row) -> StoreResult<FoundText> {
     let mut sources: BTreeSet<String> = row.read_json()?;
     sources.extend(source.map(|id| id.to_string()));
     Ok(FoundText { name, sources })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::conformance::desk::{TestDatabase, add_sites};
+    use crate::desk::PersonalData;
+    use frontdesk_store::conformance::sample_data::site_id;
+
+    crate::test_on_both_databases!(&[]; word_matches_only_as_written_but_in_any_case);
+
+    async fn word_matches_only_as_written_but_in_any_case(desk: &mut TestDatabase<DeskDatabase>) {
+        add_sites(desk, &["one"]).await;
+        let PersonalData::Searched(place) = searched_texts!(
+            "test",
+            "SELECT id, 'Ask Ada_Lee! 50% of Zoë', NULL::uuid, '[]' FROM sites WHERE id = $1"
+        ) else {
+            unreachable!()
+        };
+
+        for (word, is_found) in [
+            ("ADA_lee! 50%", true),
+            ("of zoë", true),
+            ("ask_ada", false),
+            ("ask%zoë", false),
+            ("!ask", false),
+        ] {
+            let words = BTreeSet::from(["nobody".to_owned(), word.to_owned()]);
+            let found = desk.search_text_place(&site_id("one"), place, &words).await.unwrap();
+            assert_eq!(found.len(), usize::from(is_found), "{word}");
+        }
+    }
 }
