@@ -57,7 +57,11 @@ impl ReaderRegistry {
         EVENT_ENCODE_BUFFER.with_borrow_mut(|scratch| {
             let mut shared = SharedEventEncoder::new(live_event.encoded_event, scratch);
             topic.followers.retain_mut(|s| {
-                let access_end = first_forbidden_seq(&s.reader.principal, live_event);
+                let access_end = if s.progress.was_authorized_after(live_event.seq) {
+                    None
+                } else {
+                    first_forbidden_seq(&s.reader.principal, live_event)
+                };
                 let has_ended = |s: &mut FollowingReader, at: Seq| {
                     access_end == Some(at) && s.progress.end_access_before(at)
                 };
@@ -101,7 +105,9 @@ impl ReaderRegistry {
         };
 
         let mut shared = SharedPushEncoder::new(frame);
-        for reader in topic.followers.iter().filter(|s| s.is_authorized).map(|s| &s.reader) {
+        for reader in
+            topic.followers.iter().filter(|s| s.progress.is_authorized()).map(|s| &s.reader)
+        {
             let is_hidden = is_staff_only && reader.audience() == Audience::Public;
             if is_hidden || reader.principal.id.as_bytes() == excluded_person {
                 continue;

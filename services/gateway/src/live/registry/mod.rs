@@ -39,8 +39,6 @@ const CONVERSATION_MAP_LOCKS: usize = 16;
 struct FollowingReader {
     reader: Arc<ReaderConnection>,
     progress: ReadProgress,
-    /// Whether the owner has allowed the reader to follow. Until then it gets no hints.
-    is_authorized: bool,
 }
 
 struct FollowedConversation {
@@ -105,11 +103,7 @@ impl ReaderRegistry {
             known_heads: (Seq::ZERO, Seq::ZERO),
         });
         let progress = ReadProgress::starting_after(cursor);
-        topic.followers.push(FollowingReader {
-            reader: reader.clone(),
-            progress,
-            is_authorized: false,
-        });
+        topic.followers.push(FollowingReader { reader: reader.clone(), progress });
         Ok(topic.attach_lock.clone())
     }
 
@@ -122,14 +116,21 @@ impl ReaderRegistry {
         cursor: Seq,
         head: Seq,
     ) {
-        let restart = |s: &mut FollowingReader| {
-            s.is_authorized = true;
-            s.progress.restart_after_cursor(cursor, head);
-        };
+        let restart = |s: &mut FollowingReader| s.progress.restart_after_cursor(cursor, head);
         if self.run_on_follower(id, reader.connection_id, restart).is_some() {
             reader.forget_unresumed_cursor(id);
             reader.outbox.signal_connection_task(FollowSignal::CatchUp(id));
         }
+    }
+
+    /// The owner has allowed a follower again at `head`. False if it has stopped following meanwhile.
+    pub(crate) fn confirm_access(
+        &self,
+        id: ConversationId,
+        reader: &ReaderConnection,
+        head: Seq,
+    ) -> bool {
+        self.run_on_follower(id, reader.connection_id, |s| s.progress.authorize_at(head)).is_some()
     }
 
     /// Whether the connection follows the conversation.
@@ -157,8 +158,9 @@ impl ReaderRegistry {
         id: ConversationId,
         reader: &ReaderConnection,
     ) -> Option<HistoryReadStep> {
-        let step =
-            |s: &mut FollowingReader| s.is_authorized.then(|| s.progress.next_history_step());
+        let step = |s: &mut FollowingReader| {
+            s.progress.is_authorized().then(|| s.progress.next_history_step())
+        };
         let next = self.run_on_follower(id, reader.connection_id, step)??;
         if next == HistoryReadStep::AccessEnded {
             self.remove_follower(id, reader);

@@ -60,6 +60,8 @@ pub(crate) struct ReadProgress {
     read_number: u32,
     /// The reader may not see this event or any later one.
     first_forbidden_seq: Option<Seq>,
+    /// The last event that the owner knew when it allowed the reader. `None` until it has answered.
+    authorized_at: Option<Seq>,
 }
 
 impl ReadProgress {
@@ -74,11 +76,28 @@ impl ReadProgress {
     /// Starts behind, and must read history to its end, because the latest event is not known yet.
     pub(crate) fn starting_after(cursor: Seq) -> Self {
         let state = CatchUpState::Behind { target_seq: Seq::ZERO, read_to_end: true };
-        Self { cursor, state, read_number: 0, first_forbidden_seq: None }
+        Self { cursor, state, read_number: 0, first_forbidden_seq: None, authorized_at: None }
     }
 
-    /// Restarts after `cursor`. `head` is the last event known to exist.
+    pub(crate) fn is_authorized(&self) -> bool {
+        self.authorized_at.is_some()
+    }
+
+    /// The bus may be slower than the owner's answer. An assignment that it brings late must not end
+    /// the subscription of a colleague who has joined since.
+    pub(crate) fn was_authorized_after(&self, event: Seq) -> bool {
+        self.authorized_at >= Some(event)
+    }
+
+    /// The owner has allowed the reader, and knew all events up to `head`.
+    pub(crate) fn authorize_at(&mut self, head: Seq) {
+        self.authorized_at = Some(head);
+        self.first_forbidden_seq.take_if(|forbidden| *forbidden <= head);
+    }
+
+    /// Restarts after `cursor`. `head` is the last event that the owner knew when it allowed that.
     pub(crate) fn restart_after_cursor(&mut self, cursor: Seq, head: Seq) {
+        self.authorize_at(head);
         let announced = match self.state {
             CatchUpState::Behind { target_seq, .. } => target_seq,
             CatchUpState::Live => self.cursor,
@@ -87,8 +106,9 @@ impl ReadProgress {
         };
         self.cursor = cursor;
         self.read_number = self.read_number.wrapping_add(1);
-        self.state = CatchUpState::Behind { target_seq: head.max(announced), read_to_end: false };
-        self.first_forbidden_seq = None;
+        // Only a reader who is behind stops at its forbidden event.
+        let read_to_end = self.first_forbidden_seq.is_some();
+        self.state = CatchUpState::Behind { target_seq: head.max(announced), read_to_end };
     }
 
     /// Deliveries may have been lost, so history must be read again after the cursor.
@@ -105,6 +125,7 @@ impl ReadProgress {
     /// The journal has lost the events after `head`.
     pub(crate) fn handle_journal_loss(&mut self, head: Seq) {
         self.read_number = self.read_number.wrapping_add(1);
+        self.authorized_at = self.authorized_at.min(Some(head));
         if self.cursor > head {
             self.state = CatchUpState::AheadOfJournal;
         } else if self.state != CatchUpState::AheadOfJournal {
@@ -148,6 +169,11 @@ impl ReadProgress {
     /// Limits the reader to events before `seq`. Returns `true` when it has received all of them
     /// and can be removed at once.
     pub(crate) fn end_access_before(&mut self, seq: Seq) -> bool {
+        if !self.is_authorized() {
+            // The owner's answer will show whether it has known this event, and thus all earlier ones.
+            self.first_forbidden_seq = Some(seq);
+            return false;
+        }
         self.first_forbidden_seq = Some(self.first_forbidden_seq.map_or(seq, |e| e.min(seq)));
         self.state == CatchUpState::Live || self.has_reached_access_end()
     }

@@ -257,6 +257,58 @@ fn dismissed_guest_receives_dismissal_but_no_later_events() {
     assert_eq!(take_received_seqs(&behind), [5, 6, 7, 8]);
 }
 
+/// The reader is a guest since event 6. The bus brings the assignment 5 at each possible moment.
+#[test]
+fn late_assignment_does_not_end_a_newer_subscription() {
+    for (cursor, steps_before) in [0, 4].into_iter().flat_map(|c| [(c, 0), (c, 1), (c, 2)]) {
+        let (registry, id, guest) =
+            (ReaderRegistry::default(), conversation_id(), new_reader(Agent, 1));
+        let publish_at = |step| {
+            let rights =
+                ReadAccessChange::Assigned { agent: agent_id(2), remaining_readers: vec![] };
+            if step == steps_before {
+                publish_event(&registry, 5, 4, false, Some(rights));
+            }
+        };
+
+        registry.add_follower(id, &guest, Seq::new(cursor)).unwrap();
+        publish_at(0);
+        registry.start_delivery_after_attach(id, &guest, Seq::new(cursor), Seq::new(6));
+        publish_at(1);
+        read_history(&registry, &guest, cursor + 1..=6);
+        publish_at(2);
+        publish_event(&registry, 7, 6, false, None);
+
+        assert_eq!(take_received_seqs(&guest), Vec::from_iter(cursor + 1..=7), "{steps_before}");
+    }
+}
+
+#[test]
+fn late_assignment_spares_a_follower_whom_the_owner_has_allowed_again() {
+    let (registry, [guest, other]) = start_following([Agent, Agent], 4);
+    assert!(registry.confirm_access(conversation_id(), &guest, Seq::new(6)));
+
+    let rights = ReadAccessChange::Assigned { agent: agent_id(3), remaining_readers: vec![] };
+    publish_event(&registry, 5, 4, false, Some(rights));
+    publish_event(&registry, 6, 5, false, None);
+
+    assert_eq!((take_received_seqs(&guest), take_received_seqs(&other)), (vec![5, 6], vec![]));
+    assert!(!registry.confirm_access(conversation_id(), &other, Seq::new(6)));
+}
+
+#[test]
+fn assignment_that_overtakes_the_owners_answer_ends_the_subscription() {
+    let (registry, id, agent) =
+        (ReaderRegistry::default(), conversation_id(), new_reader(Agent, 1));
+    registry.add_follower(id, &agent, Seq::new(4)).unwrap();
+    let rights = ReadAccessChange::Assigned { agent: agent_id(2), remaining_readers: vec![] };
+    publish_event(&registry, 5, 4, false, Some(rights));
+
+    registry.start_delivery_after_attach(id, &agent, Seq::new(4), Seq::new(4));
+
+    assert_eq!(registry.next_history_step(id, &agent), Some(HistoryReadStep::AccessEnded));
+}
+
 #[test]
 fn last_visitor_connection_requires_detach() {
     let registry = ReaderRegistry::default();

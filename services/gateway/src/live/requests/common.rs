@@ -138,11 +138,17 @@ pub(super) async fn ensure_following_and_return_state(
     client: &Arc<ConnectedClient>,
     id: ConversationId,
 ) -> RequestAnswer {
-    let summary = if client.shared.registry.is_following(id, &client.reader) {
-        client.load_conversation_summary(id).await?
-    } else {
-        following::follow_conversation(&client.shared, &client.reader, id, Seq::ZERO).await?.summary
-    };
+    let (shared, reader) = (&client.shared, &client.reader);
+    if shared.registry.is_following(id, reader) {
+        let summary = client.load_conversation_summary(id).await?;
+        if shared.registry.confirm_access(id, reader, summary.head_seq) {
+            return Ok(Some(Frame::Conversation(
+                client.visible_conversation_state(&summary).await,
+            )));
+        }
+    }
+
+    let summary = following::follow_conversation(shared, reader, id, Seq::ZERO).await?.summary;
     Ok(Some(Frame::Conversation(client.visible_conversation_state(&summary).await)))
 }
 
