@@ -197,7 +197,12 @@ test("a click on a quote loads the earlier messages, and goes there", async (t) 
   // The page loads only the end of a conversation with more than 200 events.
   for (let number = 0; number < 205; number += 1)
     await retryUntilPassing(() => call("CreateNote", { conversationId, text: `Note ${number}` }));
-  await chat.send({ text: "Any news?", quotedSeq }).stored;
+  const lastSeq = await chat.send({ text: "Any news?", quotedSeq }).stored;
+  // The page takes the length from the list, which lags behind the conversation.
+  await retryUntilPassing(async () => {
+    const { conversations } = await call("ListConversations", {});
+    assert.ok(conversations.find((one) => one.conversationId === chat.id).headSeq >= lastSeq);
+  });
   await page.goto(`${frontdesk.workspace}#/inbox/all`);
   await findChatRow(page, "Kai").click();
 
