@@ -284,7 +284,7 @@ fn late_assignment_does_not_end_a_newer_subscription() {
 }
 
 #[test]
-fn late_assignment_spares_a_follower_whom_the_owner_has_allowed_again() {
+fn late_assignment_keeps_a_reauthorized_follower() {
     let (registry, [guest, other]) = start_following([Agent, Agent], 4);
     assert!(registry.confirm_access(conversation_id(), &guest, Seq::new(6)));
 
