@@ -2,7 +2,7 @@
 
 use super::SiteRecords;
 use crate::shared::error::DeskError;
-use frontdesk_conversation::content::payment_cards::{has_card_number, mask_card_numbers_in_json};
+use frontdesk_conversation::content::payment_cards::mask_card_numbers_in_json;
 use frontdesk_core::ids::{AuditId, SiteId};
 use frontdesk_desk_core::access::audit::{
     AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES, MAX_NETWORK_ADDRESS_BYTES,
@@ -31,8 +31,10 @@ impl SiteRecords {
 
     async fn prepare_audit_entry(&self, entry: &mut AuditEntry) -> Result<(), DeskError> {
         // The details repeat what people have typed, and nobody can correct the log afterwards.
-        if has_card_number(&entry.details) && self.masks_card_numbers(&entry.site).await? {
-            mask_card_numbers_in_json(&mut entry.details);
+        let mut masked = entry.details.clone();
+        mask_card_numbers_in_json(&mut masked);
+        if masked != entry.details && self.masks_card_numbers(&entry.site).await? {
+            entry.details = masked;
         }
 
         let is_within_limits = entry.details.len() <= MAX_DETAILS_BYTES
