@@ -83,10 +83,14 @@ pub(crate) async fn wait_for_steady_chats(cluster: &TestCluster) {
 }
 
 pub(crate) fn has_rows(cluster: &TestCluster, source: &str) -> bool {
+    run_sql(cluster, &format!("SELECT EXISTS (SELECT FROM {source})")).trim() == "t"
+}
+
+/// Returns one line for each row, with `|` between the columns.
+pub(crate) fn run_sql(cluster: &TestCluster, sql: &str) -> String {
     let url = read_setting(&cluster.ready_message().settings, "url");
-    let query = format!("SELECT EXISTS (SELECT FROM {source})");
-    let output = Command::new("psql").args([&url, "-Atc", &query]).output();
-    expect_success(output.expect("cannot run psql")).trim() == "t"
+    let output = Command::new("psql").args([&url, "-Atc", sql]).output();
+    expect_success(output.expect("cannot run psql"))
 }
 
 pub(crate) fn run_scenario(cluster: &TestCluster, scenario: &str, seconds: u64) -> RunResult {

@@ -8,21 +8,23 @@
 //! that never comes to rest.
 //!
 //! Steps that follow each other quickly share statements and calls, which the steps of real people
-//! do not. The test therefore lets the cluster come to rest after each step. A busy machine may only
-//! seem to rest. The next step then shares some work, so the counts become smaller and not larger.
-//! The exceptions are search and reports, which take a running chat every 8 s. Each such step costs
-//! about five statements, two commits and two calls, and the budgets have room for five more.
+//! do not. The cluster therefore runs with shortened timers, in which `COURIER_DELAY` stands for a
+//! minute, and each step is followed by more than that time. So every message pays alone for the work
+//! that the courier puts off. A busy machine may run two steps together, so the counts become smaller
+//! and not larger.
 //!
-//! The test then plays the chat again while its customer watches her inbox. Her row must travel with
-//! each message, so no statement or call may be added. It compares the medians of single messages,
-//! because a step of search or reports, or a false rest, changes only a few of them.
+//! The courier's periodic round also writes rows for single chats, so triggers count the written rows
+//! of all tables, whatever their cause.
+//!
+//! One form plays the chat again while its customer watches her inbox. Her row must travel with each
+//! message, so no statement or call may be added. It compares the medians of single messages, because
+//! the first reply and a late step change only a few of them.
 //!
 //! The test prints the counts by kind. To see them, run
 //! `cargo test --test processes chat_cost -- --nocapture`. Lower a budget when a change saves work.
 
 mod work_counts;
 
-use super::has_rows;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
@@ -31,31 +33,40 @@ use frontdesk_proto::v1::{
     WatchInbox, WatchedList,
 };
 use frontdesk_tests::cluster::TestCluster;
-use frontdesk_tests::deadline::{STEP_TIMEOUT, wait_until};
+use frontdesk_tests::deadline::STEP_TIMEOUT;
 use frontdesk_tests::test_connection::TestConnection;
 use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
 use serde_json::json;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
-use work_counts::{WorkCounts, WorkUnit};
+use work_counts::{WorkCounts, WorkUnit, count_written_rows_from_now_on};
 
-const BUDGETS: [(WorkUnit, u64); 4] = [
-    (WorkUnit::Statements, 110),
-    (WorkUnit::Commits, 42),
-    (WorkUnit::Calls, 94),
-    (WorkUnit::Publishes, 32),
-];
 const MESSAGES: usize = 12;
+/// The setting `courier.check_secs`. Search and reports wait no longer either.
+const COURIER_DELAY: Duration = Duration::from_secs(3);
+/// The courier looks for due work once a second.
+const STEP_TIME: Duration = COURIER_DELAY.saturating_add(Duration::from_millis(1_100));
 /// Longer than the pauses in which the courier and the pushed lists gather work.
 const REST_TIME: Duration = Duration::from_millis(450);
-const CLUSTER_ARGUMENTS: &str =
+const PROCESS_FOR_EACH_ROLE: &str =
     "--presence 1 --sessions 1 --gateways 1 --queueing 1 --routing 1 --couriers 1 --assistants 1";
 
-/// A site with the assistant, a webhook, and one agent whose workspace is open.
+/// Statements, commits, written rows, calls and publishes.
+type Budgets = [u64; 5];
+
+/// A site with a webhook, and one agent whose workspace is open.
 struct QuietDesk {
     cluster: TestCluster,
     webhook: WebhookReceiver,
     agent: TestConnection,
+    queue: QueueKind,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum QueueKind {
+    /// The assistant answers first, and then the chat is offered.
+    Live,
+    Messaging,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -72,23 +83,25 @@ enum CustomerInbox {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn chat_on_three_nodes_stays_within_its_budgets() {
+    let mut desk = QuietDesk::start("--nodes 3", QueueKind::Live).await;
+    desk.check_budgets([145, 54, 150, 100, 80]).await;
+    desk.cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn chat_in_a_queue_for_messaging_stays_within_its_budgets() {
+    let mut desk = QuietDesk::start(PROCESS_FOR_EACH_ROLE, QueueKind::Messaging).await;
+    desk.check_budgets([135, 45, 135, 92, 46]).await;
+    desk.cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn whole_chat_stays_within_its_budgets() {
-    let mut desk = QuietDesk::start().await;
-    desk.play_chat(2, ChatPace::Hurried, CustomerInbox::Closed).await;
-    let before = desk.wait_for_all_work().await;
+    let mut desk = QuietDesk::start(PROCESS_FOR_EACH_ROLE, QueueKind::Live).await;
+    let usual = desk.check_budgets([135, 54, 150, 115, 46]).await;
 
-    let pace = ChatPace::RestAfterEachStep;
-    let usual = desk.play_chat(MESSAGES, pace, CustomerInbox::Closed).await;
-    let work = desk.wait_for_all_work().await.since(&before);
-
-    println!("{work}");
-    for (unit, budget) in BUDGETS {
-        let count = work.total(unit);
-        assert!(count <= budget, "{unit:?}: {count}, but the budget is {budget}");
-        assert!(count > budget / 2, "{unit:?}: only {count}, so lower the budget of {budget}");
-    }
-
-    let watched = desk.play_chat(MESSAGES, pace, CustomerInbox::Watched).await;
+    let watched = desk.play_chat(6, ChatPace::RestAfterEachStep, CustomerInbox::Watched).await;
     for (first, writer) in ["agent", "customer"].into_iter().enumerate() {
         for unit in [WorkUnit::Statements, WorkUnit::Calls] {
             let [usual, watched] =
@@ -121,16 +134,15 @@ async fn wait_for_inbox_row(visitor: &mut TestConnection, text: &str) {
 }
 
 impl QuietDesk {
-    async fn start() -> Self {
+    async fn start(arguments: &str, queue: QueueKind) -> Self {
         let settings = [
             (
                 "courier.private_endpoints".into(),
                 r#"[{host="127.0.0.1",port=0,purposes=["webhooks","models"]}]"#.into(),
             ),
-            // Otherwise the lists would take the chat's messages once for each minute that it lasts.
-            ("courier.check_secs".into(), "3600".into()),
+            ("courier.check_secs".into(), COURIER_DELAY.as_secs().to_string()),
         ];
-        let arguments = Vec::from_iter(CLUSTER_ARGUMENTS.split(' '));
+        let arguments = Vec::from_iter(arguments.split(' '));
         let cluster = TestCluster::start_with_settings(&arguments, &settings).await;
         let gateway = cluster.gateway(0);
 
@@ -139,15 +151,67 @@ impl QuietDesk {
         let article =
             json!({ "texts": [{ "language": "en", "title": "Refunds", "body": "Soon." }] });
         gateway.supervisor().await.call_json("CreateArticle", json!({ "article": article })).await;
-        cluster.apply_document_everywhere("assistant: { enabled: true }");
+        cluster.apply_document_everywhere(match queue {
+            QueueKind::Live => "assistant: { enabled: true }",
+            QueueKind::Messaging => "queues: [{ name: general, messaging: true }]",
+        });
+        count_written_rows_from_now_on(&cluster);
 
-        let mut agent = gateway.connect_online_agent(Transport::Grpc, 0).await;
-        let query = ListConversationsRequest { assignee: "me".into(), ..Default::default() };
+        let last_gateway = cluster.gateway(cluster.gateway_urls().len() - 1);
+        let mut agent = last_gateway.connect_online_agent(Transport::Grpc, 0).await;
+        let assignee = if queue == QueueKind::Live { "me" } else { "" };
+        let query = ListConversationsRequest { assignee: assignee.into(), ..Default::default() };
         let lists = vec![WatchedList { list_id: 1, query: Some(query), size: 0 }];
         agent
             .request_or_panic(WatchInbox { enabled: true, views: true, alerts: true, lists })
             .await;
-        Self { cluster, webhook, agent }
+        Self { cluster, webhook, agent, queue }
+    }
+
+    /// Returns the work of each message.
+    async fn check_budgets(&mut self, budgets: Budgets) -> Vec<WorkCounts> {
+        self.play_chat(2, ChatPace::Hurried, CustomerInbox::Closed).await;
+        let before = self.wait_for_all_work().await;
+
+        let pace = ChatPace::RestAfterEachStep;
+        let messages = self.play_chat(MESSAGES, pace, CustomerInbox::Closed).await;
+        let work = self.wait_for_all_work().await.since(&before);
+
+        println!("{work}");
+        for unit in WorkUnit::ALL {
+            let medians = [0, 1].map(|first| median_of_writer(&messages, first, unit));
+            println!("{unit:?} of the agent's and the customer's message: {medians:?}");
+        }
+        for (unit, budget) in WorkUnit::ALL.into_iter().zip(budgets) {
+            let count = work.total(unit);
+            assert!(count <= budget, "{unit:?}: {count}, but the budget is {budget}");
+            // On nodes, the calls and publishes depend on the shard that the chat happens to get.
+            let is_steady = self.cluster.gateway_urls().len() == 1 || unit < WorkUnit::Calls;
+            assert!(
+                count > budget / 2 || !is_steady,
+                "{unit:?}: only {count}, so lower the budget of {budget}"
+            );
+        }
+        messages
+    }
+
+    async fn accept_after_assistant(
+        &mut self,
+        visitor: &mut TestConnection,
+        id: &str,
+        pace: ChatPace,
+    ) {
+        let choices = "Did that help?\n1. Yes, thanks\n2. Talk to a person";
+        visitor.wait_for_message(choices).await;
+        self.end_step(pace).await;
+
+        visitor.send_message(id, "2").await;
+        let offer = self.agent.wait_for_offer(id).await;
+        // An agent accepts within a few seconds.
+        if pace == ChatPace::RestAfterEachStep {
+            self.wait_for_rest().await;
+        }
+        self.agent.accept_offer(&offer).await;
     }
 
     /// Returns the work of each plain message, unless the chat is hurried.
@@ -164,19 +228,16 @@ impl QuietDesk {
             reply.expect("cannot watch the inbox");
         }
         let id = visitor.start_conversation("Refunds?").await.conversation_id;
-        let choices = "Did that help?\n1. Yes, thanks\n2. Talk to a person";
-        visitor.wait_for_message(choices).await;
-        self.end_step(pace).await;
-
-        visitor.send_message(&id, "2").await;
-        let offer = self.agent.wait_for_offer(&id).await;
-        self.end_step(pace).await;
-
-        self.agent.accept_offer(&offer).await;
+        if self.queue == QueueKind::Live {
+            self.accept_after_assistant(&mut visitor, &id, pace).await;
+        }
         let is_own_row = |row: &PushedRow| {
             row.conversation.as_ref().is_some_and(|chat| chat.conversation_id == id)
         };
         self.wait_for_list_push("the chat's row", |push| push.rows.iter().any(is_own_row)).await;
+        if self.queue == QueueKind::Messaging {
+            self.agent.subscribe_to_conversation(&id).await;
+        }
         let mut before_message = self.end_step(pace).await;
 
         let mut work_of_messages = Vec::new();
@@ -224,17 +285,13 @@ impl QuietDesk {
     async fn end_step(&mut self, pace: ChatPace) -> Option<WorkCounts> {
         match pace {
             ChatPace::Hurried => None,
-            ChatPace::RestAfterEachStep => Some(self.wait_for_rest().await),
+            ChatPace::RestAfterEachStep => Some(self.wait_for_all_work().await),
         }
     }
 
     /// Also waits for the work that the courier has put off.
     async fn wait_for_all_work(&mut self) -> WorkCounts {
-        let cluster = &self.cluster;
-        let has_no_due_work = || async move { (!has_rows(cluster, "cursors")).then_some(()) };
-        self.agent
-            .read_frames_until(wait_until("the courier has no due work", has_no_due_work))
-            .await;
+        self.agent.read_frames_until(sleep(STEP_TIME)).await;
         self.wait_for_rest().await
     }
 

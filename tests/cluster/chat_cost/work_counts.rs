@@ -1,5 +1,7 @@
-//! Reads from the metrics of all processes how much work a cluster has done on demand.
+//! Reads from the metrics of all processes how much work a cluster has done on demand, and from the
+//! database how many rows it has written.
 
+use crate::cluster::run_sql;
 use frontdesk_tests::cluster::TestCluster;
 use futures::future::join_all;
 use std::cmp::Reverse;
@@ -10,9 +12,38 @@ use std::fmt;
 pub(super) enum WorkUnit {
     Statements,
     Commits,
+    /// Inserted, updated or deleted.
+    WrittenRows,
     /// Only those that cross the network. With a process for each role, a cache answers the others.
     Calls,
     Publishes,
+}
+
+impl WorkUnit {
+    pub(super) const ALL: [Self; 5] =
+        [Self::Statements, Self::Commits, Self::WrittenRows, Self::Calls, Self::Publishes];
+}
+
+/// Gives each table a trigger that counts in a sequence. The tables that it leaves out change with the
+/// time, and not with the chats.
+pub(super) fn count_written_rows_from_now_on(cluster: &TestCluster) {
+    let function = "CREATE SCHEMA written;
+        CREATE FUNCTION written.count_row() RETURNS trigger LANGUAGE plpgsql AS $$
+            BEGIN PERFORM nextval('written.' || TG_TABLE_NAME); RETURN NULL; END $$";
+    // Each table has a commit of its own, so that its lock cannot deadlock with the cluster.
+    let triggers = "DO $$ DECLARE name text; BEGIN
+            FOR name IN SELECT relname FROM pg_class
+                WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace
+                    AND relname NOT IN ('stream_positions', 'health_entries', 'encryption_key_holders')
+            LOOP
+                EXECUTE format('CREATE SEQUENCE written.%1$I; CREATE TRIGGER count_row
+                    AFTER INSERT OR UPDATE OR DELETE ON public.%1$I
+                    FOR EACH ROW EXECUTE FUNCTION written.count_row()', name);
+                COMMIT;
+            END LOOP;
+        END $$";
+    run_sql(cluster, function);
+    run_sql(cluster, triggers);
 }
 
 /// By unit, and by the role and the kind of the work.
@@ -32,6 +63,13 @@ impl WorkCounts {
             for (unit, kind, count) in page.lines().filter_map(parse_series) {
                 *counts.0.entry((unit, format!("{role:<10} {kind}"))).or_default() += count;
             }
+        }
+
+        let select = "SELECT sequencename, last_value FROM pg_sequences
+            WHERE schemaname = 'written' AND last_value > 0";
+        for (table, rows) in run_sql(cluster, select).lines().filter_map(|row| row.split_once('|'))
+        {
+            counts.0.insert((WorkUnit::WrittenRows, table.to_owned()), rows.parse().unwrap());
         }
         counts
     }
