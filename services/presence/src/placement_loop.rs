@@ -76,7 +76,9 @@ async fn remove_dead_nodes(group: &PresenceGroup, ttl: Duration) {
 
 async fn apply_placement_plan(group: &PresenceGroup, clock: &dyn Clock) {
     let now = clock.now();
-    for action in group.read_local_state(|state| plan_placement(state, now)) {
+    let voters = group.read_group_status().voters;
+    let addresses = Vec::from_iter(voters.iter().map(|voter| voter.address.as_str()));
+    for action in group.read_local_state(|state| plan_placement(state, &addresses, now)) {
         match &action {
             PresenceAction::AssignShards { role, shards, node } => {
                 let role = role.as_str();

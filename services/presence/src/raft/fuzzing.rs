@@ -65,7 +65,7 @@ pub fn fuzz_command_log(bytes: &[u8]) -> bool {
         restored = decode_json(&snapshot).expect("cannot decode the encoded state");
         assert!(restored == state, "the restored state differs after entry {index}");
     }
-    let _ = frontdesk_presence_core::plan_placement(&state, state.latest_time());
+    let _ = frontdesk_presence_core::plan_placement(&state, &[], state.latest_time());
     true
 }
 

@@ -18,7 +18,7 @@ use super::simulation_plan::{
 use crate::simulated_time_and_randomness;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_presence::MemoryDisk;
-use frontdesk_presence_core::ReservationState;
+use frontdesk_presence_core::{NodeRole, ReservationState, RoleShard};
 use parking_lot::Mutex;
 use rand::SeedableRng as _;
 use rand::rngs::SmallRng;
@@ -97,6 +97,7 @@ pub(crate) fn run_simulation(plan: SimulationPlan) -> ClusterSimulationResult {
             cluster.check_reservations();
         }
     }
+    cluster.check_placement();
 
     ClusterSimulationResult {
         plan,
@@ -181,6 +182,30 @@ impl SimulatedCluster {
             if let Some(error) = error {
                 self.client_records.record_error(error);
             }
+        }
+    }
+
+    /// Long after the last fault, no shard may still move. On nodes, the routing and the queueing of a
+    /// site must also be apart.
+    fn check_placement(&self) {
+        let presence_groups = self.services.presence_groups.lock();
+        let Some(group) = &presence_groups[self.services.last_leader.load(Ordering::Relaxed)]
+        else {
+            return;
+        };
+        let error = group.read_local_state(|state| {
+            let owner_of =
+                |role, shard| Some(&state.placement_of(RoleShard { role, shard })?.owner);
+            state.all_placements().find_map(|(RoleShard { role, shard }, placement)| {
+                let shares_node = role == NodeRole::Routing
+                    && owner_of(NodeRole::Queueing, shard) == Some(&placement.owner);
+                (shares_node || placement.pending_move.is_some()).then(|| {
+                    format!("the placement has not settled: {role:?} {shard:?} {placement:?}")
+                })
+            })
+        });
+        if let Some(error) = error {
+            self.client_records.record_error(error);
         }
     }
 

@@ -5,6 +5,7 @@ mod formats;
 mod placement;
 mod properties;
 mod queue_limits;
+mod role_spreading;
 
 use super::*;
 use frontdesk_core::format::DataFormat;

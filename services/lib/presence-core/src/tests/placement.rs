@@ -16,7 +16,7 @@ fn join_sessions_node(log: &mut PresenceLogFixture, n: u64) {
 
 /// Applies the plan. Returns the number of its steps.
 fn apply_plan(log: &mut PresenceLogFixture, millis: u64) -> usize {
-    let actions = plan_placement(&log.state, at(millis));
+    let actions = plan_placement(&log.state, &[], at(millis));
     for action in actions.clone() {
         let reply = log.apply_action(millis, action).reply;
         assert!(!matches!(reply, PresenceReply::Rejected(_)), "{reply}");
