@@ -6,9 +6,9 @@
 //! reports a `Gap` with the sender's name. The numbers lie above the choice between Redis and a
 //! direct connection, so a change of the way that loses nothing costs nothing.
 //!
-//! A lost last batch leaves no gap. Every second the sender therefore repeats its latest number to
-//! each gateway, without a batch. That is the only periodic message, and it grows with the number of
-//! processes, but not with shards or conversations.
+//! A lost last batch leaves no gap. After a second without a batch, the sender therefore repeats its
+//! latest number to that gateway, without a batch. That is the only periodic message. It grows with
+//! the number of processes, but not with shards or conversations, and a busy cluster sends none.
 //!
 //! Each count is a **series** with a random id, and begins at 1. A gateway therefore notices a lost
 //! first batch too, and never mistakes a restarted sender for the old one. A restarted gateway has a
@@ -36,10 +36,12 @@ use std::time::Duration;
 use tokio::sync::watch;
 
 /// How often `NumberedBus::repeat_latest_numbers` must be called.
-pub const NUMBER_REPEAT_INTERVAL: Duration = Duration::from_secs(1);
-/// A series ends after its gateway was no member of the cluster for this many repeats. That is
-/// longer than the owners keep its conversations attached.
-const MAX_SKIPPED_REPEATS: u32 = 600;
+pub const NUMBER_REPEAT_INTERVAL: Duration = Duration::from_millis(250);
+/// A gateway gets a repeat at the last of so many calls without a publish.
+const CALLS_PER_REPEAT: u32 = 4;
+/// A series ends after its gateway was no member of the cluster for ten minutes. That is longer than
+/// the owners keep its conversations attached.
+const MAX_SILENT_CALLS: u32 = 600 * CALLS_PER_REPEAT;
 
 /// Both the senders and the gateways of a cluster must use it, because it changes the payloads.
 pub struct NumberedBus {
@@ -53,7 +55,8 @@ pub struct NumberedBus {
 struct OutgoingSeries {
     id: SeriesId,
     latest_number: u64,
-    skipped_repeats: u32,
+    /// The calls of `repeat_latest_numbers` since the last publish.
+    silent_calls: u32,
 }
 
 impl NumberedBus {
@@ -62,16 +65,16 @@ impl NumberedBus {
         Self { transport, sender, series_by_gateway: Mutex::default() }
     }
 
-    /// Tells each gateway that is a member of the cluster the number of its last batch.
+    /// Tells each gateway that is a member of the cluster the number of its last batch, unless
+    /// that is younger than a second.
     pub fn repeat_latest_numbers(&self, is_member: impl Fn(&NodeId) -> bool) {
         self.series_by_gateway.lock().retain(|gateway, series| {
-            if is_member(gateway) {
-                series.skipped_repeats = 0;
+            series.silent_calls += 1;
+            if series.silent_calls >= CALLS_PER_REPEAT && is_member(gateway) {
+                series.silent_calls = 0;
                 self.publish_with_latest_number(gateway, series, &[]);
-            } else {
-                series.skipped_repeats += 1;
             }
-            series.skipped_repeats <= MAX_SKIPPED_REPEATS
+            series.silent_calls <= MAX_SILENT_CALLS
         });
     }
 
@@ -98,11 +101,11 @@ impl Bus for NumberedBus {
         let series = series_by_gateway.entry(gateway.clone()).or_insert_with(|| OutgoingSeries {
             id: SeriesId(rand::random()),
             latest_number: 0,
-            skipped_repeats: 0,
+            silent_calls: 0,
         });
         // A rejected batch uses its number up too, so the gateway learns of it.
         series.latest_number += 1;
-        series.skipped_repeats = 0;
+        series.silent_calls = 0;
         self.publish_with_latest_number(gateway, series, &payload)
     }
 

@@ -69,15 +69,26 @@ async fn next_batch_reveals_a_loss_and_is_delivered() {
 async fn repeat_reveals_only_a_lost_last_batch() {
     let mut link = LossyLink::new();
     link.publish("a");
-    link.sender.repeat_latest_numbers(|_| true);
+    (0..CALLS_PER_REPEAT).for_each(|_| link.sender.repeat_latest_numbers(|_| true));
     assert_eq!(link.deliver_sent_payloads(), [batch("a")]);
 
     link.publish("b");
     link.lose_sent_payloads();
-    link.sender.repeat_latest_numbers(|_| true);
-    link.sender.repeat_latest_numbers(|_| true);
+    (0..2 * CALLS_PER_REPEAT).for_each(|_| link.sender.repeat_latest_numbers(|_| true));
 
     assert_eq!(link.deliver_sent_payloads(), [gap()]);
+}
+
+#[tokio::test]
+async fn gateway_that_gets_a_batch_every_second_gets_no_repeats() {
+    let mut link = LossyLink::new();
+
+    for _ in 0..10 {
+        link.publish("a");
+        (1..CALLS_PER_REPEAT).for_each(|_| link.sender.repeat_latest_numbers(|_| true));
+    }
+
+    assert_eq!(link.lose_sent_payloads(), 10);
 }
 
 #[tokio::test]
@@ -94,7 +105,7 @@ async fn batches_to_another_gateway_are_no_gap() {
 async fn returning_gateway_learns_of_a_loss_during_its_absence() {
     let mut link = LossyLink::new();
     link.publish("a");
-    (0..MAX_SKIPPED_REPEATS).for_each(|_| link.sender.repeat_latest_numbers(|_| false));
+    (0..MAX_SILENT_CALLS).for_each(|_| link.sender.repeat_latest_numbers(|_| false));
     assert_eq!(link.lose_sent_payloads(), 1, "an absent gateway must get no repeats");
 
     link.sender.repeat_latest_numbers(|_| true);
@@ -108,7 +119,7 @@ async fn forgotten_gateway_gets_a_new_series() {
     link.publish("a");
     link.publish("b");
     link.deliver_sent_payloads();
-    (0..=MAX_SKIPPED_REPEATS).for_each(|_| link.sender.repeat_latest_numbers(|_| false));
+    (0..=MAX_SILENT_CALLS).for_each(|_| link.sender.repeat_latest_numbers(|_| false));
     assert!(link.sender.series_by_gateway.lock().is_empty());
 
     link.publish("c");
