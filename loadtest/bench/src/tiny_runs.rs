@@ -15,7 +15,7 @@ pub const TINY_RUNS: &[&str] = &[
         --only idle --only idle-connections --only import",
     "load --rounds 1 --size 0.002 --only open-30k",
     "team --size 0.02 --seconds 12 --history 10000 --sustained-rate 1 --out target/tiny-runs \
-        --only nodes:10 --only idle-sites:3 --only conversation --only overload",
+        --only nodes:10 --only spread:2 --only idle-sites:3 --only conversation --only overload",
     "lists --conversations 50 --rounds 1",
     "import 20 --rounds 1 --size 0.05",
     "tables 10",
@@ -33,7 +33,7 @@ pub const RUNS_AS_ROOT: &[&str] = &[
     "limit --cores 0.05 --hold-seconds 8 --precision 100 --allow-slow-generator \
         --out target/tiny-runs",
     "team --only scale-out --size 0.1 --machine-cores 0.1 --hold-seconds 8 --precision 100 \
-        --max-machines 2 --allow-slow-generator --out target/tiny-runs",
+        --machines 1,2 --allow-slow-generator --out target/tiny-runs",
 ];
 
 #[derive(Debug, clap::Args)]

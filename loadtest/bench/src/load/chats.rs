@@ -213,7 +213,7 @@ impl ChatBench {
         let arrivals = narrow_to_phase(&run.result, "arrive")?;
         let steady = narrow_to_phase(&run.result, "steady")?;
         let chats = mean_of_column(&steady, "conversations");
-        let kib_each = (run.median_in(&steady) - idle_kib) / chats;
+        let kib_each = (run.median_in(&steady, |kib| *kib) - idle_kib) / chats;
         let mut figures = vec![
             Figure::number("open, assigned chats", chats - mean_of_column(&steady, "waiting"), ""),
             time_figure("a message, p99", &steady, "receipt.p99"),

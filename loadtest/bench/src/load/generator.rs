@@ -187,11 +187,9 @@ impl<T> SampledRun<T> {
         let within = self.samples.iter().filter(move |(at, _)| (from_s..to_s).contains(at));
         within.map(|(_, sample)| sample)
     }
-}
 
-impl SampledRun<f64> {
-    pub(super) fn median_in(&self, phase: &RunResult) -> f64 {
-        let samples = Vec::from_iter(self.samples_in(phase).copied());
+    pub(super) fn median_in(&self, phase: &RunResult, value_of: impl Fn(&T) -> f64) -> f64 {
+        let samples = Vec::from_iter(self.samples_in(phase).map(value_of));
         if samples.is_empty() { f64::NAN } else { median(&samples) }
     }
 }

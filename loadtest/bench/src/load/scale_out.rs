@@ -1,18 +1,21 @@
-//! Finds the highest rate of whole chats on one, two and four small machines, each with one node.
+//! Measures how nodes share the whole chats of one site: how evenly at a fixed rate, and up to which
+//! rate on small machines.
 
+use super::chat_work::{WorkSample, work_figures};
 use super::cpu_quota::SmallMachine;
-use super::generator::{ChatBench, SearchArgs};
-use super::scenario::count_at;
+use super::generator::{ChatBench, SearchArgs, narrow_to_phase, read_metric};
+use super::scenario::{count_at, phases_of};
 use crate::api::text_at;
 use crate::results::Figure;
-use crate::server::{BenchServer, ServerPlan, run_to_end};
+use crate::server::{BenchServer, ServerPlan, read_cpu_clock, run_to_end};
 use crate::{BenchResult, wait_until};
 use frontdesk_loadtest::results::LimitStep;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-const MACHINE_COUNTS: [usize; 3] = [1, 2, 4];
+/// Twelve nodes then use about half of two cores.
+const SPREAD_CHATS_PER_NODE: f64 = 4.0;
 const SPREAD_PATIENCE: Duration = Duration::from_secs(300);
 /// With less, the machines compete with each other and with the databases for the host's cores.
 const MIN_IDLE_SHARE: f64 = 0.1;
@@ -24,14 +27,14 @@ pub(super) async fn measure_scale_out(
     bench: &ChatBench,
     plan: ServerPlan,
     machine_cores: f64,
-    max_machines: usize,
+    counts: &[usize],
     search: SearchArgs,
 ) -> BenchResult<Vec<Figure>> {
     let mut figures = Vec::new();
-    let mut rate_of_one = None;
+    let mut rate_of_first = None;
     // Only the length of the search depends on this guess.
     let mut guess_for_each = 40.0 * machine_cores;
-    for count in MACHINE_COUNTS.into_iter().filter(|count| *count <= max_machines) {
+    for count in counts.iter().copied() {
         println!("  {count} × {machine_cores} cores");
         let machines = (0..count).map(|number| SmallMachine::create(number, machine_cores));
         let machines = machines.collect::<BenchResult<Vec<_>>>()?;
@@ -45,7 +48,11 @@ pub(super) async fn measure_scale_out(
         let idle_share = result.generator.idle_cpu_share;
         let row = [
             Figure::number("resolved chats a second", load, ""),
-            Figure::number("against one machine", load / *rate_of_one.get_or_insert(load), ""),
+            Figure::number(
+                "against the smallest cluster",
+                load / *rate_of_first.get_or_insert(load),
+                "",
+            ),
             Figure::number("the busiest machine uses", busiest, "%"),
             Figure::number("the idlest machine uses", percents.fold(f64::NAN, f64::min), "%"),
             Figure::number("idle CPU of the host", 100.0 * idle_share, "%"),
@@ -56,6 +63,62 @@ pub(super) async fn measure_scale_out(
     Ok(figures)
 }
 
+/// Without quotas, and with the same rate for each node whatever their number.
+pub(super) async fn measure_spread(
+    bench: &ChatBench,
+    plan: ServerPlan,
+    node_count: usize,
+    seconds: u32,
+) -> BenchResult<Vec<Figure>> {
+    let (server, mut scenario) = start_nodes(bench, plan, node_count).await?;
+    for phase in phases_of(&mut scenario) {
+        phase["conversations_per_second"] = (SPREAD_CHATS_PER_NODE * node_count as f64).into();
+    }
+    scenario["phases"][1]["seconds"] = seconds.into();
+
+    let take_sample = async || {
+        let nodes = list_nodes(&server).unwrap_or_default().into_iter();
+        let clocks = Vec::from_iter(nodes.filter_map(|(pid, _)| read_cpu_clock(pid)));
+        (clocks, WorkSample::read(&server).await)
+    };
+    let run = bench.generator.run_and_sample(&server, &scenario, &[], take_sample).await?;
+    let steady = narrow_to_phase(&run.result, "steady")?;
+
+    let samples = Vec::from_iter(run.samples_in(&steady));
+    let [(first, _), .., (last, _)] = samples[..] else {
+        return Err("the run is too short".into());
+    };
+    let used = Vec::from_iter(first.iter().zip(last).map(|(first, last)| last.abs_diff(*first)));
+    let mean = used.iter().sum::<Duration>() / node_count as u32;
+    let shares = Vec::from_iter(used.iter().map(|time| time.div_duration_f64(mean)));
+    println!("  each node against the mean: {shares:.2?}");
+
+    let busiest = shares.into_iter().fold(f64::NAN, f64::max);
+    let chat_ms = read_metric(&run.result, "server.cpu_per_conversation") / 1e3;
+    let mut figures = vec![
+        Figure::number("the busiest node against the mean", busiest, ""),
+        Figure::number("CPU time of a whole chat", chat_ms, "ms"),
+    ];
+    figures.extend(work_figures(&run, &steady, |(_, work)| work));
+    Ok(figures)
+}
+
+/// Also returns the scenario, whose site has a webhook.
+async fn start_nodes(
+    bench: &ChatBench,
+    plan: ServerPlan,
+    count: usize,
+) -> BenchResult<(BenchServer, Value)> {
+    let mut scenario = bench.size.read_scenario("whole-chats")?;
+    scenario["site"] = json!({ "webhook_seconds": 0.01 });
+
+    let mut plan = plan.with_arguments(&["--nodes", &count.to_string()]).with_one_thread();
+    plan.extra_agents = count_at(&scenario, "/agents/count");
+    let server = plan.start().await?;
+    wait_for_settled_shards(&server, count).await?;
+    Ok((server, scenario))
+}
+
 async fn search_on_machines(
     bench: &ChatBench,
     plan: ServerPlan,
@@ -63,15 +126,9 @@ async fn search_on_machines(
     first_rate: f64,
     search: SearchArgs,
 ) -> BenchResult<LimitStep> {
-    let mut scenario = bench.size.read_scenario("whole-chats")?;
-    scenario["site"] = json!({ "webhook_seconds": 0.01 });
+    let (server, mut scenario) = start_nodes(bench, plan, machines.len()).await?;
     let thresholds = scenario["thresholds"].as_array_mut().ok_or("there are no thresholds")?;
     thresholds.extend(COURIER_THRESHOLDS.map(Value::from));
-
-    let mut plan = plan.with_arguments(&["--nodes", &machines.len().to_string()]).with_one_thread();
-    plan.extra_agents = count_at(&scenario, "/agents/count");
-    let server = plan.start().await?;
-    wait_for_even_shards(&server, machines.len()).await?;
 
     let nodes = list_nodes(&server)?;
     let mut options = vec![format!("--from={first_rate}")];
@@ -96,26 +153,22 @@ fn list_nodes(server: &BenchServer) -> BenchResult<Vec<(u32, String)>> {
 }
 
 /// The first node that joins gets all shards, and only a tenth of them move at once.
-async fn wait_for_even_shards(server: &BenchServer, node_count: usize) -> BenchResult {
+async fn wait_for_settled_shards(server: &BenchServer, node_count: usize) -> BenchResult {
     let settings = text_at(&server.announcement, "/settings")?;
-    wait_until("the shards are spread evenly", SPREAD_PATIENCE, async || {
+    let mut earlier = Vec::new();
+    wait_until("the shards have settled", SPREAD_PATIENCE, async || {
+        // Several plans pass between two looks.
+        tokio::time::sleep(Duration::from_secs(1)).await;
         let mut command = server.command();
         command.args(["ctl", "-o", "json", "placement", "--config", settings]);
         let shards: Vec<Value> = serde_json::from_str(&run_to_end(&mut command).await?)?;
 
-        // By role, and then by node.
-        let mut owned = BTreeMap::<String, BTreeMap<String, usize>>::new();
-        for shard in &shards {
-            if shard.get("movingTo").is_some() {
-                return Ok(None);
-            }
-            let of_role = owned.entry(shard["role"].to_string()).or_default();
-            *of_role.entry(shard["node"].to_string()).or_default() += 1;
-        }
-        let is_even = |of_role: &BTreeMap<String, usize>| {
-            of_role.len() == node_count && of_role.values().min() == of_role.values().max()
-        };
-        Ok((!owned.is_empty() && owned.values().all(is_even)).then_some(()))
+        let nodes = BTreeSet::from_iter(shards.iter().map(|shard| shard["node"].to_string()));
+        let is_settled = nodes.len() == node_count
+            && shards == earlier
+            && shards.iter().all(|shard| shard.get("movingTo").is_none());
+        earlier = shards;
+        Ok(is_settled.then_some(()))
     })
     .await
 }

@@ -4,13 +4,15 @@
 //! at first, so that one run shows what the workspaces add. In a cluster, a gateway is killed at
 //! the end.
 
+use super::chat_work::{WorkSample, work_figures};
 use super::comparison::ComparedBuilds;
 use super::generator::{
     ChatBench, SampledRun, count_troubles, mean_of_column, narrow_to_phase, read_metric,
     read_own_memory, time_figure,
 };
 use super::overload::{OverloadArgs, measure_overload};
-use super::scale_out::measure_scale_out;
+use super::role_limit::measure_role_limit;
+use super::scale_out::{measure_scale_out, measure_spread};
 use super::scenario::{LoadSize, count_at, read_whole_scenario};
 use crate::BenchResult;
 use crate::api::text_at;
@@ -44,8 +46,8 @@ pub struct TeamArgs {
     #[command(flatten)]
     builds: ComparedBuilds,
     /// `cluster:AGENTS` with a process for each role, `nodes:AGENTS` on three nodes with all roles,
-    /// `one-process:AGENTS`, `idle-sites:COUNT`, `conversation`, `overload`, or `scale-out`, which
-    /// needs root. It may be repeated
+    /// `one-process:AGENTS`, `idle-sites:COUNT`, `conversation`, `overload`, or `spread:NODES`. The cases
+    /// `scale-out`, `one-small-node`, `routing-limit` and `leader-limit` need root. It may be repeated
     #[arg(long, value_name = "CASE", default_values = [
         "cluster:250", "cluster:1000", "cluster:5000", "nodes:1000", "one-process:1000",
         "idle-sites:1000", "conversation", "overload",
@@ -63,12 +65,12 @@ pub struct TeamArgs {
     /// Do not kill a gateway
     #[arg(long)]
     no_kill: bool,
-    /// The CPU quota of each machine in `scale-out`
-    #[arg(long, value_name = "CORES", default_value_t = 0.2)]
+    /// The CPU quota of each small node, and of the role whose limit is searched
+    #[arg(long, value_name = "CORES", default_value_t = 0.1)]
     machine_cores: f64,
-    /// `scale-out` measures one, two and four machines, but no more than these
-    #[arg(long, value_name = "N", default_value = "4")]
-    max_machines: NonZeroUsize,
+    /// The sizes that `scale-out` compares with the first of them
+    #[arg(long, value_name = "NODES", value_delimiter = ',', default_value = "3,6,12")]
+    machines: Vec<NonZeroUsize>,
     /// It gets the harness's report of each team
     #[arg(long, value_name = "FOLDER", default_value = "target/team-bench")]
     out: PathBuf,
@@ -94,6 +96,14 @@ enum TeamCase {
     Overload,
     #[display("scale-out")]
     ScaleOut,
+    #[display("one-small-node")]
+    OneSmallNode,
+    #[display("spread:{_0}")]
+    Spread(u32),
+    #[display("routing-limit")]
+    RoutingLimit,
+    #[display("leader-limit")]
+    LeaderLimit,
 }
 
 impl FromStr for TeamCase {
@@ -102,8 +112,10 @@ impl FromStr for TeamCase {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let count = text.rsplit(':').next().and_then(|count| count.parse().ok());
         let mut cases = vec![Self::Conversation, Self::Overload, Self::ScaleOut];
+        cases.extend([Self::OneSmallNode, Self::RoutingLimit, Self::LeaderLimit]);
         if let Some(count @ 1..) = count {
-            let kinds = [Self::Cluster, Self::Nodes, Self::OneProcess, Self::IdleSites];
+            let kinds =
+                [Self::Cluster, Self::Nodes, Self::OneProcess, Self::IdleSites, Self::Spread];
             cases.extend(kinds.map(|kind| kind(count)));
         }
         cases.into_iter().find(|case| case.to_string() == text).ok_or("there is no such case")
@@ -130,6 +142,7 @@ async fn measure_case(
         plan.with_setting("gateway.unlimited_networks", VISITOR_NETWORKS)
     };
     let cluster = plan(Database::Postgres);
+    let (cores, search) = (arguments.machine_cores, arguments.overload.search);
 
     // Two gateways must hold all connections, with 20,000 open files each.
     let (plan, agents, gateway) = match case {
@@ -149,9 +162,20 @@ async fn measure_case(
             return measure_overload(bench, cluster, arguments.overload, seconds).await;
         }
         TeamCase::ScaleOut => {
-            let search = arguments.overload.search;
-            let (cores, machines) = (arguments.machine_cores, arguments.max_machines.get());
-            return measure_scale_out(bench, cluster, cores, machines, search).await;
+            let counts = Vec::from_iter(arguments.machines.iter().map(|count| count.get()));
+            return measure_scale_out(bench, cluster, cores, &counts, search).await;
+        }
+        TeamCase::OneSmallNode => {
+            return measure_scale_out(bench, cluster, cores, &[1], search).await;
+        }
+        TeamCase::Spread(nodes) => {
+            return measure_spread(bench, cluster, nodes as usize, arguments.seconds).await;
+        }
+        TeamCase::RoutingLimit => {
+            return measure_role_limit(bench, cluster, "routing", cores, search).await;
+        }
+        TeamCase::LeaderLimit => {
+            return measure_role_limit(bench, cluster, "presence", cores, search).await;
         }
     };
 
@@ -187,8 +211,8 @@ async fn measure_team(
         format!("--staff-source-ip={OFFICE_IP}"),
         format!("--html={}.html", report.display()),
     ];
-    let read_memory = async || read_own_memory(&server);
-    let run = bench.generator.run_and_sample(&server, &scenario, &options, read_memory).await?;
+    let take_sample = async || (read_own_memory(&server), WorkSample::read(&server).await);
+    let run = bench.generator.run_and_sample(&server, &scenario, &options, take_sample).await?;
     std::fs::write(report.with_extension("json"), run.result.to_json())?;
 
     let mut figures = vec![Figure::number("resolved conversations", history as f64, "")];
@@ -243,15 +267,20 @@ fn plan_phases(
     scenario["phases"] = phases.into();
 }
 
-fn steady_figures(run: &SampledRun<f64>, staff: u32) -> BenchResult<Vec<Figure>> {
+/// Each sample begins with the memory in KiB.
+fn steady_figures(
+    run: &SampledRun<(f64, Option<WorkSample>)>,
+    staff: u32,
+) -> BenchResult<Vec<Figure>> {
     let steady = narrow_to_phase(&run.result, "steady")?;
     let without = narrow_to_phase(&run.result, "without")?;
     let mean = |name, column, unit| Figure::number(name, mean_of_column(&steady, column), unit);
     let metric = |name, metric| Figure::number(name, read_metric(&steady, metric), "");
     let cores_without = mean_of_column(&without, "server_cores_used");
-    let workspace_kib = (run.median_in(&steady) - run.median_in(&without)) / f64::from(staff);
+    let memory_in = |phase| run.median_in(phase, |(kib, _)| *kib);
+    let workspace_kib = (memory_in(&steady) - memory_in(&without)) / f64::from(staff);
 
-    Ok(vec![
+    let mut figures = vec![
         mean("open chats", "conversations", ""),
         metric("new chats a second", "started.rate"),
         metric("messages a second", "sent.rate"),
@@ -271,9 +300,11 @@ fn steady_figures(run: &SampledRun<f64>, staff: u32) -> BenchResult<Vec<Figure>>
         metric("repeated requests", "retried.count"),
         metric("rejected attempts in the steady state", "turned_away.count"),
         Figure::number("memory for a workspace", workspace_kib, "KiB"),
-        Figure::number("memory of all roles", run.median_in(&steady) / 1_024.0, "MiB"),
+        Figure::number("memory of all roles", memory_in(&steady) / 1_024.0, "MiB"),
         mean("memory with code and databases", "server_mib", "MiB"),
-    ])
+    ];
+    figures.extend(work_figures(run, &steady, |(_, work)| work));
+    Ok(figures)
 }
 
 fn kill_figures(result: &RunResult) -> BenchResult<Vec<Figure>> {
