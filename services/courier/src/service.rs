@@ -46,7 +46,8 @@ pub fn start_courier(
     let app_pushes = Arc::new(AppPushJob::new(&context)?);
     let websites = Arc::new(WebsiteFetcher::new(client.clone()));
     let import_sources = Arc::new(ImportSourceService::new(client.clone()));
-    let search = Arc::new(SearchService::new(&context));
+    let reports = Arc::new(ReportJob::new(&context));
+    let search = Arc::new(SearchService::new(&context, reports.clone()));
     let incoming_email = Arc::new(IncomingEmailService::new(&context, client.clone())?);
     let channels = Arc::new(ChannelEngine::new(&context)?);
 
@@ -58,7 +59,7 @@ pub fn start_courier(
         Arc::new(AssistantJob { context: context.clone(), sender: webhooks.sender.clone() }),
         Arc::new(VoiceJob { context: context.clone(), client: client.clone() }),
         search.clone(),
-        Arc::new(ReportJob(context.clone())),
+        reports,
         Arc::new(InboxJob(context.clone())),
         outgoing_email.clone(),
         incoming_email.clone(),

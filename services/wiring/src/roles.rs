@@ -188,14 +188,14 @@ impl Wiring {
         store: DeskDatabase,
         files: Arc<dyn AttachmentStore>,
     ) -> Result<(), CourierStartError> {
-        let inbox_notices = self.peers.cluster.is_some().then(|| self.peers.courier().inbox);
+        let all_couriers = self.peers.cluster.is_some().then(|| self.peers.courier());
         let deps = CourierDeps {
             sessions: self.peers.checked_sessions(),
             presence: self.peers.presence(),
             desk: self.peers.desk(),
             visitor_data: self.peers.visitor_data(),
             assistant: self.peers.assistant(),
-            inbox_notices,
+            all_couriers,
             publish_to_gateways: self.publisher_to_all_gateways(),
             store,
             files,

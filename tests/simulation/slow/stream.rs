@@ -45,6 +45,14 @@ fn lost_waiting_rows_are_found_in_each_subscriber() {
 }
 
 #[test]
+fn lagging_positions_that_are_not_stored_are_found() {
+    let plan = StreamPlan::crashes_while_work_waits;
+    for promise in [OUTDATED_LIST_ROW, MISSING_WORDS] {
+        assert_stream_finds(StreamBug::LaggingPositionsAreNotStored, plan, promise);
+    }
+}
+
+#[test]
 fn finished_rows_that_stay_are_found() {
     assert_stream_finds(StreamBug::FinishedRowsStay, StreamPlan::orderly_moves, LEFTOVER_ROWS);
 }

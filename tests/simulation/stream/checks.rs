@@ -1,12 +1,14 @@
 //! Compares the subscribers with the journal as it is at the end of a run. It sees them only from
-//! outside: by the requests of the webhooks, and by the tables that they write.
+//! outside: by the requests of the webhooks, by the tables that they write, and by searches.
 
 use crate::stream::processes::{COURIER_COUNT, StreamCluster};
 use crate::stream::receiver::{AcceptedEvent, FAILING_WEBHOOK, SimulatedReceiver, WEBHOOK_NAMES};
 use frontdesk_conversation::{ConversationPhase, ConversationSummary, Event};
 use frontdesk_conversation_proto::{decode_event, event_to_proto};
 use frontdesk_core::ids::ConversationId;
-use frontdesk_desk_core::conversations::search::EntryTerms;
+use frontdesk_desk_core::conversations::search::{
+    EntryTerms, IndexQuery, SearchFilter, searchable_text,
+};
 use frontdesk_store::journal::Record;
 use rusqlite::Connection;
 use std::collections::{BTreeMap, BTreeSet};
@@ -203,7 +205,13 @@ impl<'r> StreamChecker<'r> {
             let mut terms = EntryTerms::from_stored_terms(&summary.site, &[]);
             terms.add_event(event);
             let expected = terms.into_entry(id, summary.started_at).terms;
-            if !expected.iter().all(|term| stored.contains(term)) {
+            let is_in_memory = || {
+                let text = searchable_text(event).unwrap_or_default().to_owned();
+                let filter = SearchFilter { text, ..SearchFilter::default() };
+                let query = IndexQuery::from_filter(&summary.site, &filter);
+                !filter.text.is_empty() && cluster.find_unsaved_matches(&query).contains(&id)
+            };
+            if !expected.iter().all(|term| stored.contains(term)) && !is_in_memory() {
                 self.report(MISSING_WORDS, format!("event {} of {id}", event.seq));
             }
         }

@@ -9,6 +9,7 @@ pub(crate) enum StreamBug {
     DatabaseRunNeverChanges,
     PositionIsNeverOutside,
     PositionIsNotStored,
+    LaggingPositionsAreNotStored,
     WaitingRowsAreNotStored,
     FinishedRowsStay,
     FailureHoldsUpOthers,
@@ -29,6 +30,10 @@ impl StreamBug {
             Self::PositionIsNotStored => Some(
                 "CREATE TRIGGER bug AFTER UPDATE OF read_at ON stream_positions
                 BEGIN UPDATE stream_positions SET log_position = NULL; END",
+            ),
+            Self::LaggingPositionsAreNotStored => Some(
+                "CREATE TRIGGER bug AFTER UPDATE OF read_at ON stream_positions
+                BEGIN UPDATE stream_positions SET lagging_positions = NULL; END",
             ),
             Self::WaitingRowsAreNotStored => {
                 Some("CREATE TRIGGER bug BEFORE INSERT ON cursors BEGIN SELECT RAISE(IGNORE); END")

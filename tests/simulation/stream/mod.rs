@@ -31,6 +31,11 @@ fn crashes_lose_no_event() {
 }
 
 #[test]
+fn crash_while_work_waits_in_memory_loses_nothing_and_repeats_no_webhook() {
+    assert_seeds_pass(1, |seed| simulate_stream(StreamPlan::crashes_while_work_waits(seed)));
+}
+
+#[test]
 fn position_outside_the_log_loses_no_event() {
     assert_seeds_pass(1, |seed| simulate_stream(StreamPlan::positions_outside_the_log(seed)));
 }

@@ -10,6 +10,8 @@ pub(crate) enum StreamFault {
     ForcedMove,
     /// A courier ends without its stop. Its shards go to its successor, or to another courier.
     KilledCourier,
+    /// All couriers end without their stop, when only lists, search and reports have work left.
+    KilledWhileWorkWaits,
     /// One courier still gets pushes, but can read neither the log nor events.
     UnreachableSessions,
     /// The journal loses commits that the couriers know only from pushes.
@@ -46,15 +48,25 @@ impl StreamPlan {
         Self { seed, faults, bug: None }
     }
 
+    /// No webhook may get an event again.
+    pub(crate) fn crashes_while_work_waits(seed: u64) -> Self {
+        use StreamFault::{KilledWhileWorkWaits, OrderlyMove};
+        let faults =
+            &[KilledWhileWorkWaits, KilledWhileWorkWaits, KilledWhileWorkWaits, OrderlyMove];
+        Self { seed, faults, bug: None }
+    }
+
     pub(crate) fn positions_outside_the_log(seed: u64) -> Self {
         use StreamFault::{FailoverBeforePosition, ForcedMove, KilledCourier, TrimmedLog};
         let faults = &[FailoverBeforePosition, TrimmedLog, KilledCourier, ForcedMove];
         Self { seed, faults, bug: None }
     }
 
-    /// Events may come again only after a courier has lost its memory or its claim.
+    /// Events may come again only after a courier has lost its claim, or the memory of deliveries.
     pub(crate) fn allows_repeats(&self) -> bool {
-        use StreamFault::{OrderlyMove, UnreachableSessions};
-        self.faults.iter().any(|fault| !matches!(fault, OrderlyMove | UnreachableSessions))
+        use StreamFault::{KilledWhileWorkWaits, OrderlyMove, UnreachableSessions};
+        let repeats_nothing =
+            |fault| matches!(fault, OrderlyMove | UnreachableSessions | KilledWhileWorkWaits);
+        !self.faults.iter().copied().all(repeats_nothing)
     }
 }

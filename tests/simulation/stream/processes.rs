@@ -11,9 +11,10 @@ use frontdesk_conversation::CommandEnvelope;
 use frontdesk_conversation_rpc::api::courier::{Courier, PushedCommit};
 use frontdesk_conversation_rpc::api::sessions::ConversationOwner as _;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::ids::Epoch;
+use frontdesk_core::ids::{ConversationId, Epoch};
 use frontdesk_core::time::Timestamp;
 use frontdesk_courier::{CourierDeps, CourierSettings, RunningCourier, start_courier};
+use frontdesk_desk_core::conversations::search::IndexQuery;
 use frontdesk_desk_core::integrations::webhooks::{EncryptedWebhookKey, WebhookConfig};
 use frontdesk_desk_fakes::FakeRoles;
 use frontdesk_desk_rpc::assistant::AbsentAssistant;
@@ -129,7 +130,7 @@ impl StreamCluster {
             desk: <dyn Desk>::from_stand_in(fakes.desk.clone()),
             visitor_data: <dyn VisitorData>::from_stand_in(fakes.desk.clone()),
             assistant: Arc::new(AbsentAssistant),
-            inbox_notices: None,
+            all_couriers: None,
             publish_to_gateways: Arc::new(|_| {}),
             store: self.database.clone(),
             files: self.files.clone(),
@@ -174,6 +175,18 @@ impl StreamCluster {
     pub(crate) fn submit_command(&self, envelope: CommandEnvelope) {
         let sessions = self.sessions.clone();
         self.sessions_runtime.spawn(async move { sessions.submit_command(envelope).await });
+    }
+
+    /// Asks all couriers, as a search does.
+    pub(crate) fn find_unsaved_matches(&self, query: &IndexQuery) -> Vec<ConversationId> {
+        let mut found = Vec::new();
+        for CourierProcess { courier, runtime } in self.couriers.values() {
+            let search = courier.calls().search;
+            let matches =
+                runtime.block_on(search.find_unsaved_matches(vec![query.clone()], u32::MAX));
+            found.extend(matches.expect("cannot search").iter().map(|one| one.conversation));
+        }
+        found
     }
 
     pub(crate) fn run_tick(&self) {

@@ -12,7 +12,9 @@ use crate::stream::receiver::SimulatedReceiver;
 use crate::stream::traffic::ChatTraffic;
 use crate::week::week_run::STACK_BYTES;
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::format::DataFormat;
 use frontdesk_fakes::conversation_id;
+use frontdesk_rpc::learn_active_format;
 use frontdesk_runtime::simulation::simulate_surroundings;
 use frontdesk_runtime::supervision::{find_fatal_failure, list_supervised_tasks};
 use rand::seq::SliceRandom as _;
@@ -49,6 +51,7 @@ pub(crate) fn simulate_stream(plan: StreamPlan) -> Vec<String> {
 
 fn play_stream_plan(plan: StreamPlan, folder: &Path) -> Vec<String> {
     simulate_on_this_thread(plan.seed);
+    learn_active_format(DataFormat::NEWEST);
     let receiver = Arc::new(SimulatedReceiver {
         failing_chat: conversation_id(rand::random()),
         fails_for_all_chats: plan.bug == Some(StreamBug::FailureHoldsUpOthers),
@@ -119,7 +122,7 @@ impl StreamRun {
         self.has_traffic = false;
         self.run_for_ms(10_000);
 
-        // By now all unfinished work has a row.
+        // By now all unfinished work has a row, except for the words that search keeps in memory.
         for _ in 0..MAX_SECONDS_TO_FINISH {
             if list_leftover_rows(tables).is_empty() {
                 return;
@@ -158,6 +161,14 @@ impl StreamRun {
                 self.run_for_ms(rand::random_range(0..3_000));
                 self.cluster.start_courier_without_shards(victim);
                 self.cluster.assign_shards(rand::random_range(0..COURIER_COUNT), &shards);
+            }
+            StreamFault::KilledWhileWorkWaits => {
+                // The courier's own position passes the last messages, whose work still waits.
+                self.has_traffic = false;
+                self.run_for_ms(2_500);
+                (0..COURIER_COUNT).for_each(|number| self.cluster.kill_courier(number));
+                self.cluster.start_all_couriers();
+                self.has_traffic = true;
             }
             StreamFault::UnreachableSessions => {
                 self.cluster.cut_off.insert(victim);

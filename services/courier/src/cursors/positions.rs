@@ -2,7 +2,8 @@
 //!
 //! A row of `stream_positions` says: for these shards, every event up to this position has been
 //! handled, or its conversation has a row in `cursors`. A courier rewrites its one row about once a
-//! second, in the same transaction as those cursors.
+//! second, in the same transaction as those cursors. For lists, search and reports, the row says that
+//! only of their lagging positions (`follow::held_work`).
 //!
 //! Whenever its shards change, a courier claims them with a new row of the next generation, and closes
 //! all rows that name one of them. A closed row rejects further saves, so a former owner can no
@@ -26,6 +27,7 @@ use frontdesk_core::ids::Epoch;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::desk::{DeskStoreError, Row, StoreResult, as_json, as_list};
 use frontdesk_desk_store::sql;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 const DATABASE_RUN: &str = "/*sqlite 0*/
@@ -60,20 +62,61 @@ pub(crate) struct ShardClaim {
 pub(crate) type ShardEpochs = BTreeMap<ShardId, Epoch>;
 
 /// A position in the log, and the time at which it was the log's end.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StreamPosition {
     pub(crate) log: LogPosition,
     pub(crate) read_at: Timestamp,
 }
 
-/// Shards that continue from the same position.
-pub(crate) type ShardGroup = (BTreeSet<ShardId>, StreamPosition);
+/// The subscribers that have a lagging position.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum HeldWorkKind {
+    Lists,
+    Search,
+    Reports,
+}
+
+impl HeldWorkKind {
+    pub(crate) const ALL: [Self; 3] = [Self::Lists, Self::Search, Self::Reports];
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct LaggingPosition {
+    /// The subscriber's next owner goes on from here.
+    pub(crate) saved: StreamPosition,
+    /// The subscriber has also seen the events up to here, but may have left some results unsaved.
+    pub(crate) handled: LogPosition,
+}
+
+impl LaggingPosition {
+    pub(crate) fn at(position: &StreamPosition) -> Self {
+        Self { saved: position.clone(), handled: position.log.clone() }
+    }
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct LaggingPositions {
+    pub(crate) by_kind: BTreeMap<HeldWorkKind, LaggingPosition>,
+    /// All work of these shards has rows, so the positions do not apply to them.
+    pub(crate) released_shards: BTreeSet<ShardId>,
+}
+
+/// Shards that continue from the same positions.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct ShardGroup {
+    pub(crate) shards: BTreeSet<ShardId>,
+    pub(crate) position: StreamPosition,
+    /// Empty if no held work was lost.
+    pub(crate) lagging: BTreeMap<HeldWorkKind, LaggingPosition>,
+}
 
 struct PositionRow {
     generation: u64,
     shards: ShardEpochs,
     is_closed: bool,
     position: Option<StreamPosition>,
+    lagging: LaggingPositions,
 }
 
 impl PositionRow {
@@ -113,7 +156,7 @@ impl CourierStore {
         };
 
         // The former owners may have saved until their rows were closed.
-        let rows = self.list_positions().await?;
+        let mut rows = self.list_positions().await?;
         let superseded = list_superseded_generations(&rows);
         if !superseded.is_empty() {
             let delete = sql!(
@@ -123,6 +166,12 @@ impl CourierStore {
             self.execute(delete).await?;
         }
 
+        // The caller still has the work that it has held under its previous claim.
+        for row in &mut rows {
+            if previous == Some(ShardClaim { generation: row.generation }) {
+                row.lagging = LaggingPositions::default();
+            }
+        }
         Ok((ShardClaim { generation }, group_shards(shards.keys().copied().collect(), rows)))
     }
 
@@ -163,35 +212,43 @@ impl CourierStore {
         Ok(generation)
     }
 
-    /// Each shard would continue from one of these.
-    pub(crate) async fn list_log_positions(&self) -> StoreResult<Vec<LogPosition>> {
+    /// In each shard, the subscriber has seen the events up to one of these, unless they have a row.
+    pub(crate) async fn list_handled_positions(
+        &self,
+        kind: HeldWorkKind,
+    ) -> StoreResult<Vec<LogPosition>> {
         let groups = group_shards(ShardId::all().collect(), self.list_positions().await?);
-        Ok(groups.into_iter().map(|(_, position)| position.log).collect())
+        let positions = groups.into_iter().map(|mut group| {
+            group.lagging.remove(&kind).map_or(group.position.log, |lagging| lagging.handled)
+        });
+        Ok(positions.collect())
     }
 
     /// The newest comes first.
     async fn list_positions(&self) -> StoreResult<Vec<PositionRow>> {
         let select = sql!(
-            "SELECT generation, shards, is_closed, log_position, read_at FROM stream_positions
-            ORDER BY generation DESC"
+            "SELECT generation, shards, is_closed, log_position, read_at, lagging_positions
+            FROM stream_positions ORDER BY generation DESC"
         );
         self.fetch_all(select, read_position_row).await
     }
 
-    /// Stores the cursors that wait, removes the rows of the others, and moves the position.
+    /// Stores the cursors that wait, removes the rows of the others, and moves the positions.
     pub(crate) async fn save_progress(
         &self,
         claim: ShardClaim,
-        position: Option<&StreamPosition>,
+        positions: Option<(&StreamPosition, &LaggingPositions)>,
         cursors: Vec<(CursorKey<'_>, &SubscriberCursor)>,
     ) -> Result<(), ClaimError> {
         let update = sql!(
             "UPDATE stream_positions
-            SET log_position = coalesce($2, log_position), read_at = coalesce($3, read_at)
+            SET log_position = coalesce($2, log_position), read_at = coalesce($3, read_at),
+                lagging_positions = coalesce($4, lagging_positions)
             WHERE {IS_CLAIMED_IN_RUN} {DATABASE_RUN}",
             claim.generation,
-            position.map(|position| as_json(&position.log)),
-            position.map(|position| position.read_at),
+            positions.map(|(position, _)| as_json(&position.log)),
+            positions.map(|(position, _)| position.read_at),
+            positions.map(|(_, lagging)| as_json(lagging)),
         );
         let mut statements = vec![update.or_missing(OPEN_CLAIM)];
         statements.extend(build_cursor_changes(cursors));
@@ -207,8 +264,18 @@ fn read_position_row(row: &mut Row) -> StoreResult<PositionRow> {
     // A position that cannot be read counts as none, which only repeats events.
     let log = row.read::<Option<String>>()?.and_then(|json| serde_json::from_str(&json).ok());
     let read_at = row.read()?;
-    let position = log.map(|log| StreamPosition { log, read_at });
-    Ok(PositionRow { generation, shards, is_closed, position })
+    let lagging = match row.read::<Option<String>>()? {
+        Some(json) => serde_json::from_str(&json).ok(),
+        None => Some(LaggingPositions::default()),
+    };
+    let position = lagging.as_ref().and(log).map(|log| StreamPosition { log, read_at });
+    Ok(PositionRow {
+        generation,
+        shards,
+        is_closed,
+        position,
+        lagging: lagging.unwrap_or_default(),
+    })
 }
 
 /// `rows` begin with the newest.
@@ -217,12 +284,17 @@ fn group_shards(mut left: BTreeSet<ShardId>, rows: Vec<PositionRow>) -> Vec<Shar
     for row in rows {
         let shards = row.list_shards();
         let Some(position) = row.position else { continue };
-        groups.push((&left & &shards, position));
+        let LaggingPositions { by_kind, released_shards } = row.lagging;
+        let (released, others) =
+            left.intersection(&shards).partition(|shard| released_shards.contains(shard));
+        let lagging = BTreeMap::new();
+        groups.push(ShardGroup { shards: released, position: position.clone(), lagging });
+        groups.push(ShardGroup { shards: others, position, lagging: by_kind });
         left = &left - &shards;
     }
 
-    groups.push((left, StreamPosition::default()));
-    groups.retain(|(shards, _)| !shards.is_empty());
+    groups.push(ShardGroup { shards: left, ..ShardGroup::default() });
+    groups.retain(|group| !group.shards.is_empty());
     groups
 }
 

@@ -10,6 +10,7 @@ use super::records::{
 };
 use crate::shared::store::CourierStore;
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::desk::{
@@ -19,7 +20,9 @@ use frontdesk_desk_store::sql;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
-    schema: Some(frontdesk_store::schema!("follow")),
+    schema: Some(
+        frontdesk_store::schema!("follow", "2-add-lagging-positions.sql" => DataFormat::FIRST),
+    ),
     personal_data: &[
         // Each subscriber must get the event `Erased`.
         PersonalData::DelaysDeletion(|site, ids| {

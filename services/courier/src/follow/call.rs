@@ -30,7 +30,7 @@ pub(super) struct SubscriberCaller {
 impl SubscriberCaller {
     /// `None` if the subscriber has been removed.
     pub(super) async fn call_subscriber(&self, call: PlannedCall) -> Option<CallResult> {
-        let PlannedCall { subscription, cursor, pushed } = call;
+        let PlannedCall { subscription, cursor, pushed, kept, may_stay_unsaved, .. } = call;
         let is_usual = cursor.attempts == 0 && cursor.replay_from.is_none();
         let pushed = pushed.filter(|_| is_usual).and_then(ConversationPage::of_pushed_events);
         let is_read = pushed.is_none();
@@ -51,6 +51,8 @@ impl SubscriberCaller {
             cursor: cursor.seq,
             events: page.events,
             has_more: page.has_more,
+            kept: kept.filter(|kept| is_usual && kept.seq == cursor.seq),
+            may_stay_unsaved: may_stay_unsaved && !page.has_more,
             head: cursor.head,
             attempts: cursor.attempts,
             failing_since: cursor.failing_since,
@@ -61,12 +63,9 @@ impl SubscriberCaller {
         let handling = handle_wanted_events(&*subscriber, &subscription, starts_at, &batch);
         let outcome = tokio::time::timeout(MAX_CALL_TIME, handling).await;
         let now = self.context.clock.now();
-        let outcome = outcome.unwrap_or_else(|_| BatchOutcome {
-            cursor: batch.cursor,
-            next: NextCall::Retry {
-                at: now,
-                error: Problem::without_code("no result within 5 minutes"),
-            },
+        let outcome = outcome.unwrap_or_else(|_| {
+            let error = Problem::without_code("no result within 5 minutes");
+            BatchOutcome::new(batch.cursor, NextCall::Retry { at: now, error })
         });
 
         count_batch(subscription.profile.kind, outcome_label(&outcome.next));
@@ -161,7 +160,7 @@ impl SubscriberCaller {
                 );
             }
             let cursor = SubscriberCursor { due_at: None, ..without_failure(cursor) };
-            return CallResult { cursor, keeps_due_time: true, read_summary: None };
+            return CallResult::new(cursor, true);
         }
 
         count_batch(subscription.profile.kind, "unreadable");
@@ -219,7 +218,7 @@ pub(super) fn postpone_cursor(
 ) -> CallResult {
     let cursor =
         SubscriberCursor { due_at: Some(now + Millis::from(with_jitter(pause))), ..cursor };
-    CallResult { cursor, keeps_due_time: true, read_summary: None }
+    CallResult::new(cursor, true)
 }
 
 fn advance_cursor(old: SubscriberCursor, batch: &EventBatch, outcome: BatchOutcome) -> CallResult {
@@ -246,7 +245,7 @@ fn advance_cursor(old: SubscriberCursor, batch: &EventBatch, outcome: BatchOutco
     }
     cursor.seq = seq;
     cursor.head = cursor.head.max(batch.last_seq());
-    CallResult { cursor, keeps_due_time: has_failed, read_summary: None }
+    CallResult { kept: outcome.kept, ..CallResult::new(cursor, has_failed) }
 }
 
 fn outcome_label(next: &NextCall) -> &'static str {

@@ -2,7 +2,7 @@
 
 use super::call::{PAUSE_AFTER_DEFECT, SubscriberCaller, postpone_cursor};
 use super::open_cursors::OpenCursors;
-use super::planned_call::{CallResult, PlannedCall};
+use super::planned_call::{CallOrigin, CallResult, PlannedCall};
 use super::pushed_events::MAX_AGE_OF_PUSH;
 use super::subscription::Subscription;
 use crate::cursors::records::SubscriberCursor;
@@ -24,6 +24,7 @@ pub(super) type EndedCall = Result<(Id, Option<CallResult>), JoinError>;
 
 struct CallTask {
     subscription: Arc<Subscription>,
+    origin: CallOrigin,
     cursor: SubscriberCursor,
     /// Ends the call unless it has got its turn.
     cancellation: CancellationToken,
@@ -42,12 +43,13 @@ impl CallTasks {
     }
 
     pub(super) fn start_planned_calls(&mut self, cursors: &mut OpenCursors) {
-        cursors.take_planned_calls().into_iter().for_each(|call| self.start_call(call));
+        let now = self.caller.context.clock.now();
+        cursors.take_planned_calls(now).into_iter().for_each(|call| self.start_call(call));
     }
 
     fn start_call(&mut self, mut call: PlannedCall) {
         let subscription = call.subscription.clone();
-        let cursor = call.cursor.clone();
+        let (origin, cursor) = (call.origin, call.cursor.clone());
         let cancellation = CancellationToken::new();
         let cancelled = cancellation.clone();
         let caller = self.caller.clone();
@@ -60,7 +62,8 @@ impl CallTasks {
             call.pushed = call.pushed.filter(|_| planned_at.elapsed() <= MAX_AGE_OF_PUSH);
             caller.call_subscriber(call).await
         });
-        self.started.insert(abort.id(), CallTask { subscription, cursor, cancellation, abort });
+        self.started
+            .insert(abort.id(), CallTask { subscription, origin, cursor, cancellation, abort });
     }
 
     /// Returns `None` at once if no call runs. Cancelling it loses nothing.
@@ -76,7 +79,8 @@ impl CallTasks {
         let others = std::iter::from_fn(|| self.tasks.try_join_next_with_id());
         for ended in std::iter::once(first).chain(others) {
             let id = ended.as_ref().map_or_else(JoinError::id, |(id, _)| *id);
-            let Some(CallTask { subscription, cursor, .. }) = self.started.remove(&id) else {
+            let Some(CallTask { subscription, origin, cursor, .. }) = self.started.remove(&id)
+            else {
                 continue;
             };
             let conversation = cursor.conversation;
@@ -88,7 +92,7 @@ impl CallTasks {
                 }
                 Err(_) => None,
             };
-            cursors.finish_call(conversation, subscription.id, result, now);
+            cursors.finish_call(conversation, (subscription.id, origin), result, now);
         }
 
         for (site, conversation) in panicked {
@@ -119,11 +123,21 @@ impl CallTasks {
         let now = self.caller.context.clock.now();
         for (_, task) in self.started.extract_if(|_, task| is_leaving_task(task)) {
             task.abort.abort();
-            cursors.finish_call(task.cursor.conversation, task.subscription.id, None, now);
+            cursors.finish_call(
+                task.cursor.conversation,
+                (task.subscription.id, task.origin),
+                None,
+                now,
+            );
         }
-        for call in cursors.take_planned_calls() {
+        for call in cursors.take_planned_calls(now) {
             if is_leaving(&call.subscription, &call.cursor) {
-                cursors.finish_call(call.cursor.conversation, call.subscription.id, None, now);
+                cursors.finish_call(
+                    call.cursor.conversation,
+                    (call.subscription.id, call.origin),
+                    None,
+                    now,
+                );
             } else {
                 self.start_call(call);
             }

@@ -1,7 +1,7 @@
 //! Decides how long new events wait before a subscriber is called. It must never delay a subscriber
 //! for which a customer waits.
 //!
-//! Lists, search and reports each write a row for a call, so a live chat gathers its events for them.
+//! A call of lists, search or reports may write a row, so a live chat gathers its events for them.
 //! The busier a courier is, the longer they gather, which leaves the machine to the chats:
 //!
 //! | a live chat has | lists | search | reports |
@@ -23,6 +23,8 @@ use frontdesk_core::time::{Millis, Timestamp};
 
 const SHORT_DELAY: Millis = Millis::from_secs(8);
 const LONGEST_DELAY: Millis = Millis::from_mins(10);
+/// The default delay of plain messages then gives `LONGEST_DELAY`.
+const UNSAVED_DELAY_FACTOR: u64 = 10;
 const REPORT_DELAY_PER_CHAT: Millis = Millis::new(250);
 const LIST_DELAY_PER_CHAT: Millis = Millis::new(10);
 /// With chats of ten minutes, about one of them then ends in every second.
@@ -52,6 +54,15 @@ impl EventDelays {
             period_began_at,
             messages_of_period,
         }
+    }
+
+    pub(super) fn short_delay(&self) -> Millis {
+        SHORT_DELAY.min(self.plain_message_delay)
+    }
+
+    /// A subscriber that leaves a result unsaved is called again after this time.
+    pub(super) fn longest_unsaved_time(&self) -> Millis {
+        Millis::new(self.plain_message_delay.get() * UNSAVED_DELAY_FACTOR).min(LONGEST_DELAY)
     }
 
     pub(super) fn count_messages(&mut self, entries: &[LogEntry], now: Timestamp) {
@@ -94,7 +105,7 @@ impl EventDelays {
         may_concern_email: bool,
     ) -> Option<Millis> {
         let for_all_chats = |each: Millis| Millis::new(live_chats * each.get()).min(LONGEST_DELAY);
-        let short_delay = SHORT_DELAY.min(self.plain_message_delay);
+        let short_delay = self.short_delay();
         let list_delay = self.plain_message_delay.max(for_all_chats(LIST_DELAY_PER_CHAT));
 
         match (pace, kind) {

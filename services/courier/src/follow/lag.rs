@@ -1,16 +1,17 @@
 //! Finds the conversations in which a subscriber has not yet seen the latest summary.
 //!
 //! An event is either handled, or its conversation has a row in `cursors`, or its commit lies after the
-//! stored position of its shard. Work only moves from the last of these towards the first, so reading
+//! stored position of its subscriber. Work only moves from the last of these towards the first, so reading
 //! them in that order misses nothing, and needs no clock.
 
 use crate::CourierContext;
+use crate::cursors::positions::HeldWorkKind;
 use frontdesk_conversation::commit_log::{CommitKind, LogCoverage};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_rpc::ApiError;
 use std::collections::BTreeSet;
 
-/// A courier that works is about a second behind the log, which is far less than this.
+/// A courier that works is some seconds behind the log, which is far less than this.
 const MAX_LOG_PAGES: u32 = 20;
 
 /// May include further conversations of the site. `None` if there are more than `limit`, or if a position
@@ -18,11 +19,11 @@ const MAX_LOG_PAGES: u32 = 20;
 pub(crate) async fn list_conversations_behind(
     context: &CourierContext,
     site: &SiteId,
-    subscriber: &str,
+    (subscriber, kind): (&str, HeldWorkKind),
     limit: u32,
 ) -> Result<Option<BTreeSet<ConversationId>>, ApiError> {
     let mut behind = BTreeSet::new();
-    for mut position in context.store.list_log_positions().await? {
+    for mut position in context.store.list_handled_positions(kind).await? {
         for pages_read in 1.. {
             let page = context.sessions.read_commit_log(&position).await?;
             for entry in page.entries {

@@ -19,6 +19,10 @@
 //! keeps failing holds up no other. Its later events wait behind its row. Timers, and the work
 //! for which a slow subscriber has no room, wait in rows too.
 //!
+//! Lists, search and reports put most of their work off, and a row for each message would cost more
+//! than the work itself. Their work therefore waits in memory, behind positions of their own
+//! (`held_work`).
+//!
 //! After a crash the next owner of the shards goes on from the stored position, so the events of
 //! the last second come again. Every subscriber must therefore tolerate repeats. If the position
 //! lies outside the log, as after an hour without any courier or a failover that has lost commits,
@@ -32,11 +36,15 @@
 
 mod call;
 mod call_group;
+mod call_load;
 mod call_tasks;
 mod delays;
 mod follower;
+mod held_work;
+mod kept_values;
 mod lag;
 mod metrics;
+mod open_cursor;
 mod open_cursors;
 mod pages;
 mod pauses;
@@ -55,6 +63,7 @@ mod tests;
 
 pub(crate) use call_group::CallGroup;
 pub(crate) use follower::Follower;
+pub(crate) use kept_values::KeptValues;
 pub(crate) use lag::list_conversations_behind;
 pub(crate) use pauses::{FailureStreak, SUBSCRIBER_BACKOFF};
 pub(crate) use subscriber::{

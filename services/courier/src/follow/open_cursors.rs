@@ -6,16 +6,20 @@
 //! the push of a conversation's first event, or from a row. Any other push must continue a cursor
 //! without a gap, or else it is left to the log.
 //!
-//! Memory has no timers. A cursor that becomes due later, or for which its subscriber has no room,
-//! is stored, and is called when the table names it. It may therefore leave memory at any time.
+//! The work of lists, search and reports waits in memory (`held_work`). Any other cursor that becomes
+//! due later, or for which its subscriber has no room, is stored, and is called when the table names
+//! it. A conversation without held work may therefore leave memory at any time.
 
+use super::call_load::CallLoad;
 use super::delays::EventDelays;
-use super::planned_call::{CallResult, PlannedCall};
-use super::pushed_events::PushedEvents;
+use super::held_work::LogCheckpoint;
+use super::open_cursor::OpenCursor;
+use super::planned_call::{CallOrigin, CallResult, PlannedCall};
+use super::pushed_events::{MAX_AGE_OF_PUSH, PushedEvents};
 use super::subscriber::Pace;
 use super::subscription::{Subscription, SubscriptionId};
+use crate::cursors::positions::{HeldWorkKind, LaggingPosition, StreamPosition};
 use crate::cursors::records::{CursorKey, NOTHING_OWED, SubscriberCursor};
-use frontdesk_conversation::ConversationSummary;
 use frontdesk_conversation::commit_log::{CommitKind, LogEntry};
 use frontdesk_conversation_rpc::api::courier::PushedCommit;
 use frontdesk_core::cluster::shard::ShardId;
@@ -24,70 +28,26 @@ use frontdesk_core::time::{Millis, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Calls of one subscriber that may wait in memory for their turn. All others wait in the table.
-const MAX_WAITING_CALLS: usize = 256;
-/// About 150 MiB with their summaries. Beyond this number, each leaves as soon as it can.
-const MAX_CONVERSATIONS: usize = 50_000;
+/// About 150 MiB with their summaries. Beyond this number, each leaves as soon as it holds no work.
+const MAX_IDLE_CONVERSATIONS: usize = 50_000;
+/// Beyond this number, the held work of further conversations gets rows.
+const MAX_CONVERSATIONS: usize = 120_000;
+/// For pushed events and the states that subscribers keep. Beyond it, calls read and write the database.
+const MAX_KEPT_BYTES: usize = 192 * 1024 * 1024;
+/// After a crash, the next owner reads at most so many events of the log again for each subscriber.
+/// A team of 5,000 agents has fewer in ten minutes.
+const MAX_LAGGING_EVENTS: u64 = 500_000;
+/// Held work that is this late gets a row, which Health, the search and a deletion can see.
+const MAX_LATENESS_OF_HELD_WORK: Millis = Millis::from_secs(3);
 /// The log is read about once a second. A chat that has left memory costs two reads when it returns.
 const IDLE_READS_OF_LIVE_CHAT: u64 = 900;
 const IDLE_READS_OF_OTHERS: u64 = 60;
-const READS_BETWEEN_SWEEPS: u64 = 30;
+const SWEEP_INTERVAL: Millis = Millis::from_secs(3);
 /// The log may have passed an older start, and its conversation may have left memory since.
 const MAX_AGE_OF_TRUSTED_START: Millis = Millis::from_secs(5);
 
 /// Rows by conversation and subscriber.
 pub(super) type StoredCursors = BTreeMap<(ConversationId, String), SubscriberCursor>;
-
-struct OpenCursor {
-    subscription: Arc<Subscription>,
-    shard: ShardId,
-    cursor: SubscriberCursor,
-    is_running: bool,
-    /// The time for which events have asked that arrived during the call.
-    news_due_at: Option<Timestamp>,
-    /// The last event that the row knew of from which this cursor was made. If the log names such
-    /// an event as new, a failover has taken back the one that the row meant.
-    unconfirmed_head: Seq,
-    /// The running call has begun with events after this one that have been taken back.
-    taken_back_after: Option<Seq>,
-    /// Also true while it is unknown whether a write has succeeded.
-    may_have_row: bool,
-    is_changed: bool,
-}
-
-impl OpenCursor {
-    fn is_unsaved(&self) -> bool {
-        self.is_changed && (self.may_have_row || self.cursor.is_waiting())
-    }
-
-    /// The first entry of the log for this cursor begins after this event.
-    fn confirm_row(&mut self, after: Seq) {
-        if after < std::mem::take(&mut self.unconfirmed_head) {
-            self.cursor.seq = self.cursor.seq.min(after);
-            self.cursor.head = after;
-            self.taken_back_after = self.is_running.then_some(after);
-            self.is_changed = true;
-        }
-    }
-
-    /// `due_at` is `None` if the subscriber does not want the new events.
-    fn raise_head(&mut self, head: Seq, due_at: Option<Timestamp>) {
-        let cursor = &mut self.cursor;
-        cursor.head = head;
-        if self.is_running {
-            self.news_due_at = earliest(self.news_due_at, due_at);
-        } else if cursor.attempts > 0 {
-            // An operator who skips all events needs the head.
-            self.is_changed = true;
-        } else if due_at.is_some() {
-            let due_at = earliest(cursor.due_at, due_at);
-            self.is_changed |= due_at != cursor.due_at;
-            cursor.due_at = due_at;
-        } else if !cursor.is_waiting() {
-            cursor.seq = head;
-        }
-    }
-}
 
 #[derive(Default)]
 struct OpenConversation {
@@ -106,66 +66,17 @@ impl OpenConversation {
     fn add_cursor(&mut self, subscription: &Arc<Subscription>, cursor: SubscriberCursor) {
         // A removed subscriber of the same name would write the same row.
         self.cursors.retain(|open| open.subscription.profile.name != subscription.profile.name);
-        let may_have_row = cursor.is_waiting();
-        let handled = if cursor.seq == NOTHING_OWED { Seq::ZERO } else { cursor.seq };
-        self.cursors.push(OpenCursor {
-            subscription: subscription.clone(),
-            shard: subscription.shard_of_cursor(cursor.conversation),
-            unconfirmed_head: cursor.head.max(handled),
-            cursor,
-            is_running: false,
-            news_due_at: None,
-            taken_back_after: None,
-            may_have_row,
-            is_changed: false,
-        });
-    }
-}
-
-/// The calls that have begun, and those that wait in the table.
-#[derive(Default)]
-struct CallLoad {
-    running: BTreeMap<SubscriptionId, usize>,
-    /// These subscribers have due rows. New work goes behind those, or they would never get a turn.
-    backlogs: BTreeMap<SubscriptionId, Arc<Subscription>>,
-    planned: Vec<(Arc<Subscription>, SubscriberCursor)>,
-}
-
-impl CallLoad {
-    fn count_running(&self, subscription: &Subscription) -> usize {
-        self.running.get(&subscription.id).copied().unwrap_or(0)
+        self.cursors.reserve_exact(1);
+        self.cursors.push(OpenCursor::new(subscription, cursor));
     }
 
-    fn start_if_due(&mut self, open: &mut OpenCursor, now: Timestamp) {
-        let subscription = &open.subscription;
-        if open.is_running || open.cursor.due_at.is_none_or(|due_at| due_at > now) {
-            return;
-        }
-
-        let limit = subscription.profile.max_concurrency + MAX_WAITING_CALLS;
-        if self.backlogs.contains_key(&subscription.id) || self.count_running(subscription) >= limit
-        {
-            self.backlogs.insert(subscription.id, subscription.clone());
-        } else {
-            self.start_call(open);
-        }
+    fn has_held_work(&self) -> bool {
+        self.cursors.iter().any(|open| open.held.due_at().is_some())
     }
 
-    fn start_call(&mut self, open: &mut OpenCursor) {
-        if open.subscription.is_removed() {
-            return;
-        }
-
-        open.is_running = true;
-        *self.running.entry(open.subscription.id).or_default() += 1;
-        self.planned.push((open.subscription.clone(), open.cursor.clone()));
-    }
-
-    fn count_ended_call(&mut self, id: SubscriptionId) {
-        match self.running.get_mut(&id) {
-            Some(running) if *running > 1 => *running -= 1,
-            _ => drop(self.running.remove(&id)),
-        }
+    fn count_kept_bytes(&self) -> usize {
+        let kept = self.cursors.iter().filter_map(|open| open.kept.as_ref());
+        self.pushed.count_event_bytes() + kept.map(|kept| kept.bytes).sum::<usize>()
     }
 }
 
@@ -179,14 +90,63 @@ pub(super) struct OpenCursors {
     live_chats: usize,
     /// No courier has handled a conversation that began later, unless it is here.
     trusts_starts_from: Timestamp,
+    /// The log has no new event before it. Without one, new work is not held.
+    checkpoint: Option<Arc<LogCheckpoint>>,
+    events_in_log: u64,
+    log_read_at: Timestamp,
+    /// As of the last sweep. An earlier position is always safe.
+    lagging: BTreeMap<HeldWorkKind, LaggingPosition>,
+    /// Exact at each sweep, and too high in between.
+    kept_bytes: usize,
+    swept_at: Timestamp,
+    /// Timers fire only in a round, so that their calls share reads and writes.
+    timers_due_until: Timestamp,
 }
 
 impl OpenCursors {
     pub(super) fn new(plain_message_delay: Millis) -> Self {
-        let (conversations, changed, calls, log_reads, live_chats, trusts_starts_from) =
-            Default::default();
-        let delays = EventDelays::new(plain_message_delay);
-        Self { conversations, changed, calls, log_reads, delays, live_chats, trusts_starts_from }
+        Self {
+            conversations: BTreeMap::new(),
+            changed: BTreeSet::new(),
+            calls: CallLoad::default(),
+            log_reads: 0,
+            delays: EventDelays::new(plain_message_delay),
+            live_chats: 0,
+            trusts_starts_from: Timestamp::ZERO,
+            checkpoint: None,
+            events_in_log: 0,
+            log_read_at: Timestamp::ZERO,
+            lagging: BTreeMap::new(),
+            kept_bytes: 0,
+            swept_at: Timestamp::ZERO,
+            timers_due_until: Timestamp::ZERO,
+        }
+    }
+
+    /// From now on, new work may be held. All entries up to the position must have been added.
+    pub(super) fn hold_work_after(&mut self, position: &StreamPosition) {
+        self.log_reads += 1;
+        self.checkpoint = Some(Arc::new(LogCheckpoint {
+            position: position.clone(),
+            number: self.log_reads,
+            earlier_events: self.events_in_log,
+        }));
+        for kind in HeldWorkKind::ALL {
+            self.lagging.entry(kind).or_insert_with(|| LaggingPosition::at(position));
+        }
+    }
+
+    /// Call it before adding entries that may lie before this courier's own position.
+    pub(super) fn hold_no_new_work(&mut self) {
+        self.checkpoint = None;
+    }
+
+    pub(super) fn search_delay(&self) -> Millis {
+        self.delays.short_delay()
+    }
+
+    pub(super) fn lagging_positions(&self) -> &BTreeMap<HeldWorkKind, LaggingPosition> {
+        &self.lagging
     }
 
     /// Call it when shards arrive. A push that is late may start a conversation which their former
@@ -212,6 +172,7 @@ impl OpenCursors {
         let trusted_from = self.trusts_starts_from.max(now - MAX_AGE_OF_TRUSTED_START);
         let is_new = entry.after == Seq::ZERO
             && commit.summary.as_ref().is_some_and(|summary| summary.started_at >= trusted_from);
+        self.kept_bytes += commit.events.iter().map(|one| one.encoded_event.len()).sum::<usize>();
         let open = self.change_conversation(entry.conversation);
         open.pushed.add_commit(commit);
 
@@ -256,7 +217,7 @@ impl OpenCursors {
             }
 
             if let Some(open) = open.find_cursor(subscription.id) {
-                open.confirm_row(entry.after);
+                open.confirm_row(entry.after, now);
             }
             self.raise_head(entry, subscription, now);
         }
@@ -283,17 +244,21 @@ impl OpenCursors {
         let is_live = entry.kind != CommitKind::Change;
         self.live_chats += usize::from(is_live);
         self.live_chats -= usize::from(std::mem::replace(&mut conversation.is_live, is_live));
-        open.raise_head(entry.head, due_at);
+        let checkpoint = subscription.profile.pace.held_work_kind().and(self.checkpoint.as_ref());
+        open.raise_head(entry.head, due_at, checkpoint, now);
         if due_at == Some(now) && open.cursor.attempts == 0 {
-            self.calls.start_if_due(open, now);
+            self.calls.schedule_held_work(open, now);
+            self.calls.start_row_if_due(open, now);
+        } else {
+            self.calls.set_timer(open);
         }
     }
 
     /// `None` if the subscriber does not want these events.
     fn delay_of_entry(&self, entry: &LogEntry, subscription: &Subscription) -> Option<Millis> {
         let open = self.conversations.get(&entry.conversation);
-        let summary = open.and_then(|open| open.pushed.latest_summary());
-        let may_concern_email = summary.is_none_or(ConversationSummary::may_concern_email);
+        let summary = open.and_then(|open| open.pushed.find_summary(entry.head));
+        let may_concern_email = summary.is_none_or(|summary| summary.may_concern_email());
         self.delays.delay_of_commit(
             subscription.profile.pace,
             entry.kind,
@@ -303,54 +268,75 @@ impl OpenCursors {
     }
 
     /// The events are looked up only now, because a later push may have erased them.
-    pub(super) fn take_planned_calls(&mut self) -> Vec<PlannedCall> {
-        let planned = std::mem::take(&mut self.calls.planned).into_iter();
-        let with_events = planned.map(|(subscription, cursor)| {
-            let open = self.conversations.get(&cursor.conversation);
-            let pushed =
-                open.and_then(|open| open.pushed.find_events_after(cursor.seq, cursor.head));
-            PlannedCall { subscription, cursor, pushed }
-        });
-        with_events.collect()
+    pub(super) fn take_planned_calls(&mut self, now: Timestamp) -> Vec<PlannedCall> {
+        // Only the log tells of an erasure whose push was lost.
+        let is_log_current = now.since(self.log_read_at) <= MAX_AGE_OF_PUSH.into();
+        let mut calls = std::mem::take(&mut self.calls.planned);
+        for call in &mut calls {
+            let cursor = &call.cursor;
+            if let Some(open) = self.conversations.get(&cursor.conversation)
+                && (is_log_current || !open.pushed.has_held_events())
+            {
+                call.pushed = open.pushed.find_events_after(cursor.seq, cursor.head);
+            }
+            call.may_stay_unsaved &= self.kept_bytes <= MAX_KEPT_BYTES;
+        }
+        calls
     }
 
-    /// Without a result, the call has not run or was aborted, and its cursor stays due.
+    /// Without a result, the call has not run or was aborted, and its work stays due.
     pub(super) fn finish_call(
         &mut self,
         conversation: ConversationId,
-        id: SubscriptionId,
+        (id, origin): (SubscriptionId, CallOrigin),
         result: Option<CallResult>,
         now: Timestamp,
     ) {
-        self.calls.count_ended_call(id);
+        self.calls.count_ended_call(id, origin);
         self.change_conversation(conversation);
         let Some(conversation) = self.conversations.get_mut(&conversation) else { return };
         let mut cursors = conversation.cursors.iter_mut();
         let Some(open) = cursors.find(|open| open.subscription.id == id) else { return };
-        let news_due_at = open.news_due_at.take();
-        let taken_back_after = open.taken_back_after.take();
-        open.is_running = false;
-        open.is_changed = true;
-        let Some(CallResult { mut cursor, keeps_due_time, read_summary }) = result else { return };
+        let Some(mut result) = result else {
+            open.cancel_call();
+            self.calls.set_timer(open);
+            return;
+        };
 
-        if let Some(after) = taken_back_after {
-            cursor.seq = cursor.seq.min(after);
-            cursor.head = after;
-        } else if let Some((summary, head)) = read_summary {
-            conversation.pushed.add_read_summary(summary, head);
+        if open.taken_back_after.is_none()
+            && let Some((summary, head)) = result.read_summary.take()
+        {
+            conversation.pushed.add_summary(summary, head);
         }
-        let news_due_at = news_due_at.filter(|_| open.cursor.head > cursor.head && !keeps_due_time);
-        let has_moved = cursor.seq != open.cursor.seq;
-        cursor.head = cursor.head.max(open.cursor.head);
-        cursor.due_at = earliest(cursor.due_at, news_due_at);
-        open.cursor = cursor;
+        result.kept.take_if(|kept| !kept.is_unsaved && self.kept_bytes > MAX_KEPT_BYTES);
+        let earlier_bytes = open.kept.as_ref().map_or(0, |kept| kept.bytes);
+        self.kept_bytes +=
+            result.kept.as_ref().map_or(0, |k| k.bytes.saturating_sub(earlier_bytes));
 
-        // Otherwise it waits for the table, so that a subscriber that is busy is not called in a loop.
-        if (has_moved && !keeps_due_time) || news_due_at.is_some() {
-            self.calls.start_if_due(open, now);
-        } else {
-            // The table is only searched for the rows that have just become due.
-            open.cursor.due_at = open.cursor.due_at.map(|due_at| due_at.max(now));
+        let may_go_on = open.finish_call(result, now + self.delays.longest_unsaved_time(), now);
+        self.calls.schedule_held_work(open, now);
+        if may_go_on {
+            self.calls.start_row_if_due(open, now);
+        }
+        self.start_timers_of_subscriber(id, now);
+    }
+
+    /// Call it right after a read of the log, so that the calls can use their pushed events.
+    pub(super) fn start_due_timers(&mut self, now: Timestamp) {
+        self.timers_due_until = now;
+        for id in self.calls.list_subscribers_with_timers() {
+            self.start_timers_of_subscriber(id, now);
+        }
+    }
+
+    fn start_timers_of_subscriber(&mut self, id: SubscriptionId, now: Timestamp) {
+        // If the clock has been set back, a timer would otherwise be set and taken for ever.
+        let until = self.timers_due_until.min(now);
+        while let Some(conversation) = self.calls.take_due_timer(id, until) {
+            let open = self.conversations.get_mut(&conversation);
+            if let Some(open) = open.and_then(|open| open.find_cursor(id)) {
+                self.calls.schedule_held_work(open, now);
+            }
         }
     }
 
@@ -362,7 +348,7 @@ impl OpenCursors {
         }
 
         let changed = self.changed.iter().filter_map(|id| self.conversations.get(id));
-        let unsaved = changed.flat_map(|open| &open.cursors).filter(|open| open.is_unsaved());
+        let unsaved = changed.flat_map(|open| &open.cursors).filter(|open| open.has_outdated_row());
         unsaved
             .map(|open| (open.subscription.cursor_key(open.cursor.conversation), &open.cursor))
             .collect()
@@ -371,7 +357,13 @@ impl OpenCursors {
     pub(super) fn mark_saved(&mut self) {
         for id in std::mem::take(&mut self.changed) {
             let Some(conversation) = self.conversations.get_mut(&id) else { continue };
-            conversation.pushed.forget_events();
+            let waiting = conversation.cursors.iter().filter(|open| open.held.waiting.is_some());
+            match waiting.map(|open| open.cursor.seq).min() {
+                Some(seq) if self.kept_bytes <= MAX_KEPT_BYTES => {
+                    conversation.pushed.hold_events_after(seq);
+                }
+                _ => conversation.pushed.forget_events(),
+            }
             for open in &mut conversation.cursors {
                 open.is_changed = false;
                 open.may_have_row = open.cursor.is_waiting();
@@ -382,24 +374,83 @@ impl OpenCursors {
         }
     }
 
-    /// Call it after the entries of a read that has reached the end of the log.
-    pub(super) fn finish_log_read(&mut self, entries: &[LogEntry], now: Timestamp) {
-        self.delays.count_messages(entries, now);
+    /// Call it after the entries of a read that has reached the end of the log. `own_live_entries` are
+    /// those of the live chats in this courier's shards, and `events` counts those of all entries.
+    pub(super) fn finish_log_read(
+        &mut self,
+        own_live_entries: &[LogEntry],
+        events: u64,
+        end: &StreamPosition,
+        may_hold_work: bool,
+    ) {
+        let now = end.read_at;
+        self.delays.count_messages(own_live_entries, now);
         if let Some(until) = self.delays.notice_new_flood(self.live_chats as u64, now) {
             self.put_off_search_of_live_chats(until);
         }
-        self.log_reads += 1;
 
-        let is_full = self.conversations.len() > MAX_CONVERSATIONS;
-        if !is_full && !self.log_reads.is_multiple_of(READS_BETWEEN_SWEEPS) {
-            return;
+        self.events_in_log += events;
+        self.log_read_at = now;
+        if may_hold_work {
+            self.hold_work_after(end);
+        } else {
+            self.log_reads += 1;
         }
 
+        if now.since(self.swept_at) >= SWEEP_INTERVAL || now < self.swept_at {
+            self.swept_at = now;
+            self.review_held_work(now);
+            self.forget_idle_conversations(now);
+        }
+    }
+
+    /// Moves the lagging positions on, and gives a row to the work that must not hold them back.
+    fn review_held_work(&mut self, now: Timestamp) {
+        let Some(current) = self.checkpoint.clone() else { return };
+        let mut oldest = BTreeMap::from(HeldWorkKind::ALL.map(|kind| (kind, [&current; 2])));
+        self.kept_bytes = 0;
+
+        for (place, (id, conversation)) in self.conversations.iter_mut().enumerate() {
+            self.kept_bytes += conversation.count_kept_bytes();
+            for open in &mut conversation.cursors {
+                let Some(due_at) = open.held.due_at() else {
+                    open.kept.take_if(|_| self.kept_bytes > MAX_KEPT_BYTES);
+                    continue;
+                };
+                let is_far_behind = open.held.saved_until().is_some_and(|after| {
+                    current.earlier_events - after.earlier_events > MAX_LAGGING_EVENTS
+                });
+                let is_late = due_at + MAX_LATENESS_OF_HELD_WORK < now;
+                if is_far_behind || is_late || place >= MAX_CONVERSATIONS {
+                    open.move_held_work_to_row(now);
+                    self.changed.insert(*id);
+                }
+
+                let kind = open.subscription.profile.pace.held_work_kind();
+                let Some(oldest) = kind.and_then(|kind| oldest.get_mut(&kind)) else { continue };
+                let own = [open.held.saved_until(), open.held.handled_until()];
+                for (oldest, own) in oldest.iter_mut().zip(own) {
+                    if let Some(own) = own.filter(|own| own.number < oldest.number) {
+                        *oldest = own;
+                    }
+                }
+            }
+        }
+
+        for (kind, [saved, handled]) in oldest {
+            let (saved, handled) = (saved.position.clone(), handled.position.log.clone());
+            self.lagging.insert(kind, LaggingPosition { saved, handled });
+        }
+    }
+
+    fn forget_idle_conversations(&mut self, now: Timestamp) {
+        let is_full = self.conversations.len() > MAX_IDLE_CONVERSATIONS;
         // A conversation stays until the log has confirmed its last push, or that would come again.
         self.conversations.retain(|id, open| {
             let usual = if open.is_live { IDLE_READS_OF_LIVE_CHAT } else { IDLE_READS_OF_OTHERS };
             let idle_reads = if is_full { 1 } else { usual };
             self.log_reads < open.changed_at_read + idle_reads
+                || open.has_held_work()
                 || self.changed.contains(id)
                 || open.cursors.iter().any(|open| open.is_running)
         });
@@ -409,25 +460,27 @@ impl OpenCursors {
         }
     }
 
-    /// Retries and replays keep their times.
     fn put_off_search_of_live_chats(&mut self, until: Timestamp) {
         let live_chats = self.conversations.values_mut().filter(|open| open.is_live);
         for open in live_chats.flat_map(|chat| &mut chat.cursors) {
-            let cursor = &mut open.cursor;
-            let is_usual = !open.is_running && cursor.attempts == 0 && cursor.replay_from.is_none();
-            if is_usual
-                && open.subscription.profile.pace == Pace::ForSearch
-                && cursor.due_at.is_some_and(|due_at| due_at < until)
-            {
-                cursor.due_at = Some(until);
-                open.is_changed = true;
-                self.changed.insert(cursor.conversation);
+            if open.subscription.profile.pace == Pace::ForSearch {
+                open.put_off_new_events(until);
+                self.changed.insert(open.cursor.conversation);
             }
         }
     }
 
     fn count_live_chats(&mut self) {
         self.live_chats = self.conversations.values().filter(|open| open.is_live).count();
+    }
+
+    /// Their next owner then need not read the log from the lagging positions.
+    pub(super) fn move_held_work_to_rows(&mut self, shards: &BTreeSet<ShardId>, now: Timestamp) {
+        for open in self.conversations.values_mut().flat_map(|open| &mut open.cursors) {
+            if shards.contains(&open.shard) && open.move_held_work_to_row(now) {
+                self.changed.insert(open.cursor.conversation);
+            }
+        }
     }
 
     /// Their calls must have ended, and their cursors must be saved.
@@ -443,15 +496,8 @@ impl OpenCursors {
         self.calls.backlogs.insert(subscription.id, subscription.clone());
     }
 
-    /// The subscribers that have due rows and room for them, each with the number of rows to read.
-    /// The rows of running calls are due too, so that number includes them.
     pub(super) fn list_backlogs_with_room(&self) -> Vec<(Arc<Subscription>, usize)> {
-        let with_room = self.calls.backlogs.values().filter_map(|subscription| {
-            let running = self.calls.count_running(subscription);
-            let has_room = running <= subscription.profile.max_concurrency + MAX_WAITING_CALLS / 4;
-            has_room.then(|| (subscription.clone(), running + MAX_WAITING_CALLS))
-        });
-        with_room.collect()
+        self.calls.list_backlogs_with_room()
     }
 
     /// All cursors must be saved. `has_more` tells whether further rows may be due.
@@ -460,6 +506,7 @@ impl OpenCursors {
         subscription: &Arc<Subscription>,
         rows: Vec<SubscriberCursor>,
         mut has_more: bool,
+        now: Timestamp,
     ) {
         // Its cursors would replace those of a new subscriber of the same name.
         if subscription.is_removed() {
@@ -479,9 +526,11 @@ impl OpenCursors {
                 // The row must be read again after the call, because it has an order.
                 has_more |= row.revision != open.cursor.revision;
             } else {
+                open.move_held_work_to_row(now);
+                open.kept = None;
                 open.cursor = open.cursor.merged_with_row(row);
                 open.may_have_row = true;
-                self.calls.start_call(open);
+                self.calls.start_call(open, CallOrigin::Row, now);
             }
         }
 
@@ -489,8 +538,4 @@ impl OpenCursors {
             self.calls.backlogs.remove(&subscription.id);
         }
     }
-}
-
-fn earliest(one: Option<Timestamp>, other: Option<Timestamp>) -> Option<Timestamp> {
-    one.into_iter().chain(other).min()
 }

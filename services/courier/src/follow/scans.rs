@@ -58,12 +58,21 @@ pub(super) async fn scan_next_page(
     Ok((page.summaries, ScanProgress { stage, reached, after_id }))
 }
 
-/// Rewinds the cursors of all sites in these shards to `from`. Returns the number of conversations.
+/// The times to which a scan goes back.
+#[derive(Clone, Copy)]
+pub(super) struct RewindTimes {
+    /// For the subscribers whose work may have been held. It is the earlier one.
+    pub(super) of_held_work: Timestamp,
+    /// `None` if the log still has their events.
+    pub(super) of_others: Option<Timestamp>,
+}
+
+/// Rewinds the cursors of all sites in these shards. Returns the number of conversations.
 pub(super) async fn rewind_shards(
     context: &CourierContext,
     sites: &SiteCatalog,
     shards: &BTreeSet<ShardId>,
-    from: Timestamp,
+    times: RewindTimes,
 ) -> Result<usize, ApiError> {
     let mut count = 0;
     let mut lists_live_chats = true;
@@ -76,8 +85,8 @@ pub(super) async fn rewind_shards(
         {
             let step = async {
                 let (found, next) =
-                    scan_next_page(context, &site.config.id, from, progress).await?;
-                rewind_conversations(context, sites, shards, from, &found).await?;
+                    scan_next_page(context, &site.config.id, times.of_held_work, progress).await?;
+                rewind_conversations(context, sites, shards, times, &found).await?;
                 Ok::<_, ApiError>((found.len(), next))
             };
             match step.await {
@@ -99,7 +108,7 @@ async fn rewind_conversations(
     context: &CourierContext,
     sites: &SiteCatalog,
     shards: &BTreeSet<ShardId>,
-    from: Timestamp,
+    times: RewindTimes,
     conversations: &[ConversationSummary],
 ) -> Result<(), ApiError> {
     let with_site = |one: &ConversationSummary| Some((one.id, sites.find_site(&one.site)?));
@@ -108,6 +117,11 @@ async fn rewind_conversations(
     let mut rewinds = Vec::new();
     for (id, site) in &conversations {
         for subscription in &site.subscriptions {
+            let from = match (subscription.profile.pace.held_work_kind(), times.of_others) {
+                (Some(_), _) => times.of_held_work,
+                (None, Some(from)) => from,
+                (None, None) => continue,
+            };
             let from = match subscription.profile.start {
                 // An import may have added events with earlier times.
                 SubscriberStart::Beginning => Timestamp::ZERO,

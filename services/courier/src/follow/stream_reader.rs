@@ -2,8 +2,9 @@
 //! `OpenCursors`, and runs a round about once a second:
 //!
 //! 1. It reads the log to its end, and so learns of the commits whose push was lost.
-//! 2. It stores its position, together with the cursors that still wait.
-//! 3. It reads the rows that have become due.
+//! 2. It calls the subscribers whose held work has become due.
+//! 3. It stores its positions, together with the cursors that need a row.
+//! 4. It reads the rows that have become due.
 //!
 //! One statement reads the due rows of many subscribers. A round in which nothing has moved only
 //! reads the log and looks for due rows.
@@ -15,18 +16,22 @@
 use super::call_tasks::CallTasks;
 use super::open_cursors::OpenCursors;
 use super::pauses::FailureStreak;
-use super::scans::{LATE_COMMIT_MARGIN, rewind_shards};
+use super::scans::{LATE_COMMIT_MARGIN, RewindTimes, rewind_shards};
 use super::stream_link::StreamDeps;
 use super::subscriber::WorkPlace;
 use super::subscription::Subscription;
-use crate::cursors::positions::{ClaimError, ShardClaim, ShardEpochs, StreamPosition};
+use crate::cursors::positions::{
+    ClaimError, HeldWorkKind, LaggingPosition, LaggingPositions, ShardClaim, ShardEpochs,
+    ShardGroup, StreamPosition,
+};
 use crate::cursors::store::ROWS_PER_STEP;
 use frontdesk_conversation::commit_log::{CommitKind, LogCoverage, LogEntry, MergedEntries};
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_store::desk::DeskStoreError;
-use frontdesk_rpc::ApiError;
+use frontdesk_rpc::{ApiError, is_format_active};
 use frontdesk_telemetry::WorkCause;
 use futures::FutureExt as _;
 use std::collections::BTreeSet;
@@ -85,7 +90,19 @@ struct ClaimedShards {
     claim: ShardClaim,
     /// All entries up to here are in `OpenCursors`.
     position: StreamPosition,
-    saved_position: Option<StreamPosition>,
+    saved: Option<(StreamPosition, LaggingPositions)>,
+}
+
+impl ClaimedShards {
+    /// Only the times have changed, and not by much.
+    fn has_saved(&self, lagging: &LaggingPositions) -> bool {
+        let Some((saved, saved_lagging)) = &self.saved else { return false };
+        let logs = |one: &LaggingPosition| (one.saved.log.clone(), one.handled.clone());
+        saved.log == self.position.log
+            && self.position.read_at.since(saved.read_at) < IDLE_SAVE_INTERVAL
+            && saved_lagging.released_shards == lagging.released_shards
+            && saved_lagging.by_kind.values().map(logs).eq(lagging.by_kind.values().map(logs))
+    }
 }
 
 struct LogRead {
@@ -106,6 +123,11 @@ struct StreamReader {
     database_run: Option<u64>,
     searched_due_until: Timestamp,
     next_complete_search: Instant,
+}
+
+/// Version 0.1 knows no lagging positions, so it would lose the held work of the shards that it takes.
+fn may_hold_work() -> bool {
+    is_format_active(DataFormat::SECOND)
 }
 
 /// Never returns.
@@ -231,8 +253,9 @@ impl StreamReader {
             Err(error @ RoundError::Outdated(_)) => return Err(error),
             read => read,
         };
+        self.cursors.start_due_timers(self.deps.context.clock.now());
         self.calls.start_planned_calls(&mut self.cursors);
-        self.save_progress().await?;
+        self.save_progress(BTreeSet::new()).await?;
         self.start_due_rows().await?;
 
         let now = self.deps.context.clock.now();
@@ -258,7 +281,8 @@ impl StreamReader {
         }
         self.calls.stop_calls(&released, &mut self.cursors).await;
 
-        self.save_progress().await?;
+        self.cursors.move_held_work_to_rows(&released, self.deps.context.clock.now());
+        self.save_progress(released.clone()).await?;
         self.cursors.remove_shards(&released);
         Ok(())
     }
@@ -284,37 +308,71 @@ impl StreamReader {
 
         // The end of the first read is the earliest, so all groups have reached it.
         let mut position = None;
-        for (group, stored) in groups {
-            let LogRead { entries, end } = self.read_log(&stored).await?;
-            match entries {
-                Some(entries) => self.add_log_entries(&entries, &group, &stored).await?,
-                None => self.scan_instead_of_log(&group, stored.read_at).await?,
-            }
+        self.cursors.hold_no_new_work();
+        for group in groups {
+            let end = self.catch_up_with_group(&group).await?;
             position.get_or_insert(end);
         }
 
         let position = position.unwrap_or_default();
-        self.claimed = Some(ClaimedShards { shards, claim, position, saved_position: None });
+        if may_hold_work() {
+            self.cursors.hold_work_after(&position);
+        }
+        self.claimed = Some(ClaimedShards { shards, claim, position, saved: None });
         self.next_complete_search = Instant::now();
         Ok(())
+    }
+
+    /// Returns a position that all subscribers of the group have reached.
+    async fn catch_up_with_group(
+        &mut self,
+        group: &ShardGroup,
+    ) -> Result<StreamPosition, RoundError> {
+        let ShardGroup { shards, position, lagging } = group;
+        let mut lagging_entries = Vec::new();
+        let mut has_all_entries = true;
+        for (kind, lagging) in lagging.iter().filter(|(_, one)| one.saved.log != position.log) {
+            match self.read_log(&lagging.saved).await?.entries {
+                Some(entries) => lagging_entries.push((*kind, entries, &lagging.saved)),
+                None => has_all_entries = false,
+            }
+        }
+
+        let LogRead { entries, end } = self.read_log(position).await?;
+        if entries.is_none() || !has_all_entries {
+            let now = self.deps.context.clock.now();
+            let from = position.read_at.min(now);
+            let earliest = lagging.values().map(|one| one.saved.read_at).fold(from, Timestamp::min);
+            let times = RewindTimes {
+                of_held_work: earliest - LATE_COMMIT_MARGIN,
+                of_others: entries.is_none().then(|| from - LATE_COMMIT_MARGIN),
+            };
+            self.scan_instead_of_log(shards, times).await?;
+        }
+
+        // The earlier entries go first, because the first one of a conversation sets its cursor.
+        for (kind, entries, saved) in lagging_entries {
+            self.add_log_entries(&entries, (shards, Some(kind)), saved).await?;
+        }
+        self.add_log_entries(&entries.unwrap_or_default(), (shards, None), position).await?;
+        Ok(end)
     }
 
     /// No new event is handled meanwhile, because it would overtake those that the scan finds.
     async fn scan_instead_of_log(
         &self,
         shards: &BTreeSet<ShardId>,
-        read_at: Timestamp,
+        times: RewindTimes,
     ) -> Result<(), RoundError> {
         let StreamDeps { context, sites, .. } = &self.deps;
-        let from = read_at.min(context.clock.now()) - LATE_COMMIT_MARGIN;
-        self.refresh_sites(None, from).await?;
+        self.refresh_sites(None, times.of_others.unwrap_or(times.of_held_work)).await?;
 
         let mut owned = self.owned.clone();
         let is_released =
             |owned: &ShardEpochs| !shards.iter().all(|shard| owned.contains_key(shard));
         let conversations = tokio::select! {
             biased;
-            rewound = rewind_shards(context, sites, shards, from) => rewound?,
+            rewound = rewind_shards(context, sites, shards, times) => rewound?,
             () = owned.wait_for(is_released).map(drop) => return Err(ApiError::OwnedByOtherNode.into()),
         };
 
@@ -337,13 +395,15 @@ impl StreamReader {
         let mut entries = entries.ok_or_else(outside)?;
         // The pushes that have arrived meanwhile save reads of the journal.
         self.add_pushed_commits();
-        self.add_log_entries(&entries, &shards, &position).await?;
+        self.add_log_entries(&entries, (&shards, None), &position).await?;
 
+        let events = entries.iter().map(|entry| entry.head.get().saturating_sub(entry.after.get()));
+        let events = events.map(u64::from).sum();
         entries.retain(|entry| {
             entry.kind != CommitKind::Change
                 && shards.contains(&ShardId::of_conversation(entry.conversation))
         });
-        self.cursors.finish_log_read(&entries, end.read_at);
+        self.cursors.finish_log_read(&entries, events, &end, may_hold_work());
         if let Some(claimed) = &mut self.claimed {
             claimed.position = end;
         }
@@ -376,11 +436,12 @@ impl StreamReader {
         }
     }
 
-    /// The entries follow `position`. Adding them again is harmless.
+    /// The entries follow `position`. Adding them again is harmless. With `only`, they are those of a
+    /// lagging position.
     async fn add_log_entries(
         &mut self,
         entries: &[LogEntry],
-        shards: &BTreeSet<ShardId>,
+        (shards, only): (&BTreeSet<ShardId>, Option<HeldWorkKind>),
         position: &StreamPosition,
     ) -> Result<(), RoundError> {
         if entries.is_empty() {
@@ -391,9 +452,11 @@ impl StreamReader {
         let sites = BTreeSet::from_iter(entries.iter().map(|entry| entry.site.clone()));
         self.refresh_sites(Some(&sites), position.read_at - LATE_COMMIT_MARGIN).await?;
 
-        let subscribed = Vec::from_iter(
-            entries.iter().map(|entry| (entry, self.list_subscriptions(entry, shards))),
-        );
+        let subscribed = Vec::from_iter(entries.iter().map(|entry| {
+            let mut subscriptions = self.list_subscriptions(entry, shards);
+            subscriptions.retain(|one| only.is_none() || one.profile.pace.held_work_kind() == only);
+            (entry, subscriptions)
+        }));
         let mut missing = Vec::new();
         for (LogEntry { conversation, .. }, subscriptions) in &subscribed {
             let new =
@@ -402,7 +465,11 @@ impl StreamReader {
         }
         let mut stored = self.deps.context.store.find_cursors(&missing).await?;
 
-        let now = self.deps.context.clock.now();
+        let mut now = self.deps.context.clock.now();
+        if only == Some(HeldWorkKind::Search) {
+            // Searches have found these words until the crash, so they must not gather again.
+            now = now - self.cursors.search_delay();
+        }
         for (entry, subscriptions) in subscribed.iter().filter(|(_, all)| !all.is_empty()) {
             self.cursors.add_log_entry(entry, subscriptions, &mut stored, now);
         }
@@ -424,23 +491,26 @@ impl StreamReader {
         Ok(())
     }
 
-    async fn save_progress(&mut self) -> Result<(), RoundError> {
+    /// `released_shards` must have no held work.
+    async fn save_progress(
+        &mut self,
+        released_shards: BTreeSet<ShardId>,
+    ) -> Result<(), RoundError> {
         let Some(claimed) = &mut self.claimed else { return Ok(()) };
         let store = &self.deps.context.store;
         let position = &claimed.position;
-        let is_position_saved = claimed.saved_position.as_ref().is_some_and(|saved| {
-            saved.log == position.log && position.read_at.since(saved.read_at) < IDLE_SAVE_INTERVAL
-        });
+        let by_kind = self.cursors.lagging_positions().clone();
+        let lagging = LaggingPositions { by_kind, released_shards };
 
         let mut unsaved = self.cursors.begin_save();
-        if !(is_position_saved && unsaved.is_empty()) {
+        if !(claimed.has_saved(&lagging) && unsaved.is_empty()) {
             // The position goes last, because it must not pass work whose row is missing.
             while unsaved.len() > ROWS_PER_STEP {
                 let step = unsaved.split_off(unsaved.len() - ROWS_PER_STEP);
                 store.save_progress(claimed.claim, None, step).await?;
             }
-            store.save_progress(claimed.claim, Some(position), unsaved).await?;
-            claimed.saved_position = Some(position.clone());
+            store.save_progress(claimed.claim, Some((position, &lagging)), unsaved).await?;
+            claimed.saved = Some((position.clone(), lagging));
         }
 
         self.cursors.mark_saved();
@@ -479,7 +549,7 @@ impl StreamReader {
                 context.store.list_due_cursors_in_shards(&wanted, &claimed.shards, now).await?;
             for ((subscription, limit), rows) in backlogs.iter().zip(found) {
                 let has_more = rows.len() >= *limit;
-                self.cursors.add_due_rows(subscription, rows, has_more);
+                self.cursors.add_due_rows(subscription, rows, has_more, now);
             }
         }
         Ok(())

@@ -1,17 +1,21 @@
 //! The interface between the follower and the jobs of the courier.
 
 use super::pauses::SUBSCRIBER_BACKOFF;
+use crate::cursors::positions::HeldWorkKind;
 use async_trait::async_trait;
 use frontdesk_conversation::commit_log::LogEntry;
-use frontdesk_conversation::{ConversationSummary, Event};
+use frontdesk_conversation::{ConversationPhase, ConversationSummary, Event};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_rpc::ApiError;
+use std::any::Any;
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
+
+const RECENT_EVENT_AGE: Millis = Millis::from_mins(1);
 
 /// One job of the courier, such as search or webhooks.
 #[async_trait]
@@ -85,6 +89,18 @@ pub(crate) enum Pace {
     WhenQuiet,
 }
 
+impl Pace {
+    /// After a crash, these subscribers may get the events of some minutes again (`held_work`).
+    pub(crate) fn held_work_kind(self) -> Option<HeldWorkKind> {
+        match self {
+            Self::ForLists => Some(HeldWorkKind::Lists),
+            Self::ForSearch => Some(HeldWorkKind::Search),
+            Self::WhenQuiet => Some(HeldWorkKind::Reports),
+            Self::Prompt | Self::OnChange | Self::ForEmail => None,
+        }
+    }
+}
+
 /// The courier that calls a subscriber for a conversation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum WorkPlace {
@@ -106,6 +122,24 @@ pub(crate) enum SubscriberStart {
     WhenAdded,
 }
 
+/// Something that a subscriber has computed from a conversation, so that its next call pays only for
+/// the new events. The courier may drop it at any time. If it was unsaved, its events then come again.
+#[derive(Debug, Clone)]
+pub(crate) struct KeptState {
+    value: Arc<dyn Any + Send + Sync>,
+    /// It includes all events up to this one.
+    pub(super) seq: Seq,
+    /// An estimate of its memory.
+    pub(super) bytes: usize,
+    pub(super) is_unsaved: bool,
+}
+
+impl PartialEq for KeptState {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.value, &other.value)
+    }
+}
+
 #[derive(Debug, Clone)]
 pub(crate) struct EventBatch {
     pub(crate) site: Arc<SiteConfig>,
@@ -117,6 +151,11 @@ pub(crate) struct EventBatch {
     pub(crate) events: Vec<Event>,
     /// More events follow. They come at once if the new cursor is `last_seq`.
     pub(crate) has_more: bool,
+    /// From the previous call, if that has ended at `cursor`.
+    pub(crate) kept: Option<KeptState>,
+    /// The call may answer with `BatchOutcome::unsaved`. Any other success must also have saved what
+    /// the earlier calls have left unsaved.
+    pub(crate) may_stay_unsaved: bool,
     /// The last event that was known before `summary` was read.
     pub(crate) head: Seq,
     /// Failures in a row at this cursor.
@@ -130,6 +169,23 @@ impl EventBatch {
         self.events.last().map_or(self.cursor, |event| event.seq)
     }
 
+    pub(crate) fn kept_value<T: Any + Send + Sync>(&self) -> Option<Arc<T>> {
+        self.kept.as_ref()?.value.clone().downcast().ok()
+    }
+
+    pub(crate) fn has_unsaved_result(&self) -> bool {
+        self.kept.as_ref().is_some_and(|kept| kept.is_unsaved)
+    }
+
+    /// Whether further messages will probably follow within minutes.
+    pub(crate) fn is_running_chat(&self) -> bool {
+        let summary = &self.summary;
+        let is_messaging = || self.site.find_queue(&summary.queue).is_some_and(|one| one.messaging);
+        !summary.erased
+            && (summary.phase.is_live()
+                || (matches!(summary.phase, ConversationPhase::Inbox) && is_messaging()))
+    }
+
     /// A cursor that leaves out the further pages if they have only plain messages. All other events
     /// store a summary. The newest message still comes.
     pub(crate) fn cursor_after_plain_messages(&self) -> Seq {
@@ -141,30 +197,56 @@ impl EventBatch {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) struct BatchOutcome {
     /// From the batch's cursor to its `cursor_after_plain_messages`. Later events come again, with
     /// the call that `next` must then ask for.
     pub(crate) cursor: Seq,
     pub(crate) next: NextCall,
+    pub(crate) kept: Option<KeptState>,
 }
 
 impl BatchOutcome {
+    pub(crate) fn new(cursor: Seq, next: NextCall) -> Self {
+        Self { cursor, next, kept: None }
+    }
+
     pub(crate) fn done(batch: &EventBatch) -> Self {
-        Self { cursor: batch.last_seq(), next: NextCall::OnNewEvents }
+        Self::new(batch.last_seq(), NextCall::OnNewEvents)
     }
 
     pub(crate) fn skipping_plain_messages(batch: &EventBatch) -> Self {
-        Self { cursor: batch.cursor_after_plain_messages(), next: NextCall::OnNewEvents }
+        Self::new(batch.cursor_after_plain_messages(), NextCall::OnNewEvents)
     }
 
     pub(crate) fn done_or_retried(batch: &EventBatch, result: Result<(), ApiError>) -> Self {
         let Err(error) = result else { return Self::done(batch) };
         let at = batch.now + Millis::from(SUBSCRIBER_BACKOFF.pause(batch.attempts));
-        Self {
-            cursor: batch.cursor,
-            next: NextCall::Retry { at, error: Problem::without_code(error) },
+        Self::new(batch.cursor, NextCall::Retry { at, error: Problem::without_code(error) })
+    }
+
+    /// The result of the events is only in `value`, which takes about so many bytes.
+    pub(crate) fn unsaved(
+        batch: &EventBatch,
+        value: Arc<dyn Any + Send + Sync>,
+        bytes: usize,
+    ) -> Self {
+        let kept = KeptState { value, seq: batch.last_seq(), bytes, is_unsaved: true };
+        Self { kept: Some(kept), ..Self::done(batch) }
+    }
+
+    /// Offers a saved result to the next call. Those of an import or a rebuild would only fill memory.
+    pub(crate) fn keeping(
+        self,
+        batch: &EventBatch,
+        value: Arc<dyn Any + Send + Sync>,
+        bytes: usize,
+    ) -> Self {
+        let summary = &batch.summary;
+        if !summary.phase.is_live() && batch.now.since(summary.last_event_at) > RECENT_EVENT_AGE {
+            return self;
         }
+        Self { kept: Some(KeptState { value, seq: self.cursor, bytes, is_unsaved: false }), ..self }
     }
 }
 

@@ -11,6 +11,7 @@ use frontdesk_conversation_rpc::api::sessions::Sessions;
 use frontdesk_core::principal::UserRole;
 use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_desk_rpc::assistant::Assistant;
+use frontdesk_desk_rpc::courier::CourierCalls;
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_desk_rpc::visitor_data::VisitorData;
 use frontdesk_desk_rpc::written_rows::InboxNotices;
@@ -30,8 +31,8 @@ pub struct CourierDeps {
     pub desk: Arc<dyn Desk>,
     pub visitor_data: Arc<dyn VisitorData>,
     pub assistant: Arc<dyn Assistant>,
-    /// Reaches the courier that owns a site. `None` on one machine, where that is this one.
-    pub inbox_notices: Option<Arc<dyn InboxNotices>>,
+    /// Reaches the couriers of the cluster. `None` on one machine, where this is the only one.
+    pub all_couriers: Option<CourierCalls>,
     pub publish_to_gateways: PublishToGatewaysFn,
     /// The desk's database, which also has the courier's tables.
     pub store: DeskDatabase,
@@ -55,6 +56,7 @@ pub(crate) struct CourierContext {
     pub(crate) cursors: Cursors,
     pub(crate) list_signals: Arc<ListSignals>,
     pub(crate) inbox_notices: Arc<dyn InboxNotices>,
+    pub(crate) all_couriers: Option<Arc<CourierCalls>>,
     pub(crate) publish_to_gateways: PublishToGatewaysFn,
 }
 
@@ -78,7 +80,8 @@ impl CourierContext {
             settings: Arc::new(settings),
             cursors,
             list_signals,
-            inbox_notices: deps.inbox_notices.unwrap_or(own_notices),
+            inbox_notices: deps.all_couriers.as_ref().map_or(own_notices, |all| all.inbox.clone()),
+            all_couriers: deps.all_couriers.map(Arc::new),
             publish_to_gateways: deps.publish_to_gateways,
         }
     }

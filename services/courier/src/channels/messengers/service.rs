@@ -314,7 +314,7 @@ impl Subscriber for ChannelSubscriber {
             async { engine.find_channel(&batch.site.id, name).await?.handle_batch(batch).await };
         match work.await {
             Ok(NextCall::OnNewEvents) => BatchOutcome::done(batch),
-            Ok(next) => BatchOutcome { cursor: batch.cursor, next },
+            Ok(next) => BatchOutcome::new(batch.cursor, next),
             Err(error) => BatchOutcome::done_or_retried(batch, Err(error)),
         }
     }

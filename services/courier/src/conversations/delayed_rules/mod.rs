@@ -158,6 +158,6 @@ impl Subscriber for DelayedRuleSubscriber {
         }
         let EventBatch { site, summary, attempts, now, .. } = batch;
         let next = self.propose_due_rules(&site.rules, summary, *attempts, *now).await;
-        BatchOutcome { cursor: batch.last_seq(), next }
+        BatchOutcome::new(batch.last_seq(), next)
     }
 }

@@ -12,9 +12,9 @@ use crate::follow::{
     BatchOutcome, CallGroup, CourierJob, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
     SubscriberStart, WorkPlace,
 };
-use frontdesk_conversation::ConversationSummary;
 use frontdesk_conversation::access::SystemRight;
 use frontdesk_conversation::commit_log::LogEntry;
+use frontdesk_conversation::{ConversationSummary, Request};
 use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::time::Timestamp;
@@ -35,7 +35,6 @@ const CONVERSATIONS_AT_ONCE: usize = 256;
 /// A busy site commits its lists only this often. A change that follows another one of its chat may
 /// wait twice as long, and then 400 ms for a gateway's round. The sum must stay below a second.
 const WRITE_INTERVAL: Duration = Duration::from_millis(250);
-
 pub(crate) struct InboxJob(pub(crate) CourierContext);
 
 impl CourierJob for InboxJob {
@@ -57,8 +56,27 @@ pub(crate) async fn begin_rebuild(context: &CourierContext, site: &SiteId) -> Re
 struct ChangedRow {
     row: InboxRow,
     summary: Arc<ConversationSummary>,
-    /// Plain messages have followed the stored summary.
+    /// Plain messages have followed the stored summary, and some of them are unknown here.
     has_outdated_wait: bool,
+}
+
+/// The request after the plain messages that have followed the stored summary. `None` if there are no
+/// such messages, or if neither the batch nor the previous call has some of them.
+fn follow_plain_messages(batch: &EventBatch) -> Option<Request> {
+    let summary = &batch.summary;
+    if batch.has_more || batch.last_seq() <= summary.head_seq {
+        return None;
+    }
+
+    let mut request = if batch.cursor <= summary.head_seq {
+        summary.request.clone()
+    } else {
+        Request::clone(&*batch.kept_value()?)
+    };
+    for event in batch.events.iter().filter(|event| event.seq > summary.head_seq) {
+        request.apply_event(event);
+    }
+    Some(request)
 }
 
 /// Belongs to one site.
@@ -68,7 +86,12 @@ struct InboxWriter {
 }
 
 impl InboxWriter {
-    async fn write_batch(&self, batch: &EventBatch) -> Result<(), ApiError> {
+    /// `request` includes the plain messages after the stored summary.
+    async fn write_batch(
+        &self,
+        batch: &EventBatch,
+        request: Option<&Request>,
+    ) -> Result<(), ApiError> {
         // A conversation must be listed even while these two fail.
         let linked = crate::customers::records::link_conversation(&self.context, batch).await;
         let group = Box::pin(bring_linked_in_step(&self.context, &batch.summary)).await;
@@ -82,7 +105,12 @@ impl InboxWriter {
             (row.head, row.active_at) = (last.seq, last.at);
         }
 
-        let has_outdated_wait = row.head > batch.summary.head_seq;
+        let has_outdated_wait = row.head > batch.summary.head_seq && request.is_none();
+        if let Some(request) = request {
+            row.unanswered_since = request.unanswered_since();
+            row.waiting_since = batch.summary.customer_waiting_since_in(request);
+        }
+
         let summary = batch.summary.clone();
         let item = ChangedRow { row, summary, has_outdated_wait };
         let write_all = |items: Vec<ChangedRow>| self.write_rows(&batch.site.id, items);
@@ -146,11 +174,18 @@ impl Subscriber for InboxWriter {
     }
 
     async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
-        match self.write_batch(batch).await {
+        let request = follow_plain_messages(batch);
+        match self.write_batch(batch, request.as_ref()).await {
             Ok(()) => {
                 let next = next_alert_at(&batch.summary, batch.now)
                     .map_or(NextCall::OnNewEvents, NextCall::At);
-                BatchOutcome { next, ..BatchOutcome::skipping_plain_messages(batch) }
+                let outcome = BatchOutcome::new(batch.cursor_after_plain_messages(), next);
+                match request {
+                    Some(request) => {
+                        outcome.keeping(batch, Arc::new(request), size_of::<Request>())
+                    }
+                    None => outcome,
+                }
             }
             failed => BatchOutcome::done_or_retried(batch, failed),
         }

@@ -91,6 +91,8 @@ async fn late_batch_of_a_split_chat_does_not_replace_a_newer_address() {
             cursor: Seq::ZERO,
             events: sessions.events(id),
             has_more: false,
+            kept: None,
+            may_stay_unsaved: false,
             attempts: 0,
             failing_since: None,
             now: at_second(104),

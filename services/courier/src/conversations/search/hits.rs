@@ -11,10 +11,9 @@ use frontdesk_conversation_proto::{
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Audience, ParticipantKind, Principal};
 use frontdesk_desk_core::conversations::search::{
-    ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, SearchFilter, name_matches_query,
-    searchable_text,
+    ExcerptFinder, ExcerptPart, IndexMatch, IndexPosition, IndexQuery, SearchFilter,
+    name_matches_query, searchable_text,
 };
-use frontdesk_desk_rpc::search::SearchPageRequest;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use futures::future::try_join_all;
@@ -86,28 +85,22 @@ impl<'r> HitReader<'r> {
         Ok((!visitors.is_empty()).then_some(query))
     }
 
-    /// A hit matches at least one of the queries.
+    /// A hit is among `matches` already, or matches at least one of the queries in the index.
     pub(super) async fn find_page(
         &self,
-        queries: Vec<IndexQuery>,
-        page: SearchPageRequest,
+        queries: &[IndexQuery],
+        mut matches: Vec<IndexMatch>,
+        limit: u32,
     ) -> Result<FoundPage, ApiError> {
-        let mut matches = Vec::new();
         for query in queries {
-            let query = query.after_page(page.after).readable_by(self.reader);
-            let found = self
-                .context
-                .store
-                .search_index()
-                .find_index_matches(&query, page.limit + 1)
-                .await?;
-            matches.extend(found);
+            let index = self.context.store.search_index();
+            matches.extend(index.find_index_matches(query, limit + 1).await?);
         }
         matches.sort_by_key(|found| Reverse((found.position, found.conversation)));
         matches.dedup_by_key(|found| found.conversation);
 
-        let has_more = matches.len() > page.limit as usize;
-        matches.truncate(page.limit as usize);
+        let has_more = matches.len() > limit as usize;
+        matches.truncate(limit as usize);
         let mut summaries = Vec::new();
         for matches in matches.chunks(READS_AT_ONCE) {
             let reads = matches.iter().map(|found| self.read_summary(found.conversation));

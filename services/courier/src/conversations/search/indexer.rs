@@ -1,9 +1,15 @@
-//! The subscriber that writes the index. It reads only new events, and writes only new terms.
+//! The subscriber that writes the index. It reads only new events.
+//!
+//! PostgreSQL indexes all terms of an entry again whenever it changes, which would make this the
+//! costliest part of a message. So the words of a running chat stay in memory, where searches ask for
+//! them, until the chat ends or some minutes have passed. A change of its facts, such as its state or
+//! its agent, is written at once. A stored entry can therefore lack words, but never matches wrongly.
 
 use crate::CourierContext;
+use crate::cursors::positions::HeldWorkKind;
 use crate::follow::{
-    BatchOutcome, CallGroup, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
-    WorkPlace, list_conversations_behind,
+    BatchOutcome, CallGroup, EventBatch, KeptValues, Pace, Subscriber, SubscriberProfile,
+    SubscriberStart, WorkPlace, list_conversations_behind,
 };
 use frontdesk_conversation::EventBody;
 use frontdesk_conversation::access::SystemRight;
@@ -16,6 +22,7 @@ use frontdesk_desk_core::conversations::search::{EntryTerms, IndexEntry, MAX_WOR
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, is_format_active};
 use parking_lot::Mutex;
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,6 +35,8 @@ const CONVERSATIONS_AT_ONCE: usize = 128;
 const MAX_PENDING_WHILE_COMPLETE: u32 = 100;
 /// A check costs three statements, and a large team searches several times a second.
 const CHECK_LIFETIME: Duration = Duration::from_secs(1);
+/// Each search checks too, so only an index that nobody uses is rebuilt this much later.
+const CHECK_INTERVAL_OF_WRITES: Duration = Duration::from_secs(60);
 
 /// The index is rebuilt when it lacks the mark of this number. The index of version 0.1 has no mark
 /// with a number, and lacks emoji, joined codes and the owners of addresses.
@@ -45,16 +54,24 @@ pub(super) struct SearchIndexer {
     term_reads: CallGroup<ConversationId, Arc<BTreeMap<ConversationId, Vec<Term>>>>,
     /// The sites whose index was complete lately, with the time of that check.
     complete_sites: Mutex<BTreeMap<SiteId, Instant>>,
+    /// The time and the edition of the last check before a write.
+    checked_for_write: Mutex<Option<(Instant, u32)>>,
+    unsaved_entries: Arc<KeptValues<IndexEntry>>,
 }
 
 impl SearchIndexer {
-    pub(super) fn new(context: &CourierContext) -> Self {
+    pub(super) fn new(
+        context: &CourierContext,
+        unsaved_entries: Arc<KeptValues<IndexEntry>>,
+    ) -> Self {
         Self {
             context: context.clone(),
             group: CallGroup::new(),
             erasures: CallGroup::new(),
             term_reads: CallGroup::new(),
             complete_sites: Mutex::default(),
+            checked_for_write: Mutex::default(),
+            unsaved_entries,
         }
     }
 
@@ -105,7 +122,13 @@ impl SearchIndexer {
         if !has_all_terms || !self.context.cursors.has_caught_up(site, SUBSCRIBER_NAME).await? {
             return Ok(None);
         }
-        list_conversations_behind(&self.context, site, SUBSCRIBER_NAME, limit).await
+        list_conversations_behind(
+            &self.context,
+            site,
+            (SUBSCRIBER_NAME, HeldWorkKind::Search),
+            limit,
+        )
+        .await
     }
 
     fn was_complete_lately(&self, site: &SiteId) -> bool {
@@ -121,6 +144,18 @@ impl SearchIndexer {
             return Ok(());
         }
         self.begin_rebuild(site).await
+    }
+
+    async fn write_entries(&self, site: &SiteId, entries: Vec<IndexEntry>) -> Result<(), ApiError> {
+        let edition = current_edition();
+        let is_checked = self.checked_for_write.lock().is_some_and(|(at, checked_edition)| {
+            checked_edition == edition && at.elapsed() < CHECK_INTERVAL_OF_WRITES
+        });
+        if !is_checked {
+            self.rebuild_if_lost(site).await?;
+            *self.checked_for_write.lock() = Some((Instant::now(), edition));
+        }
+        Ok(self.context.store.search_index().put_index_entries(site, entries).await?)
     }
 
     async fn load_terms(&self, site: &SiteId, id: ConversationId) -> Result<Vec<Term>, ApiError> {
@@ -146,9 +181,7 @@ impl SearchIndexer {
         self.erasures.join(summary.id, summary.id, erase_all).await
     }
 
-    /// Returns whether the entry takes no further words.
-    async fn index_batch(&self, batch: &EventBatch) -> Result<bool, ApiError> {
-        let index = self.context.store.search_index();
+    async fn index_batch(&self, batch: &EventBatch) -> Result<BatchOutcome, ApiError> {
         let summary = &*batch.summary;
         let site = &summary.site;
         // The index cannot tell which words a removed or edited message had, so all terms are computed
@@ -156,12 +189,13 @@ impl SearchIndexer {
         let has_removal = batch.events.iter().any(|event| {
             matches!(event.body, EventBody::MessageRemoved { .. } | EventBody::MessageEdited { .. })
         });
-        let stored = if has_removal || batch.cursor == Seq::ZERO {
-            Vec::new()
-        } else {
-            self.load_terms(site, summary.id).await?
+        let kept = batch.kept_value::<IndexEntry>();
+        let earlier: Cow<'_, [Term]> = match &kept {
+            _ if has_removal || batch.cursor == Seq::ZERO => Cow::default(),
+            Some(kept) => Cow::Borrowed(&kept.terms),
+            None => Cow::Owned(self.load_terms(site, summary.id).await?),
         };
-        let mut terms = EntryTerms::from_stored_terms(site, &stored);
+        let mut terms = EntryTerms::from_stored_terms(site, &earlier);
         terms.add_summary(summary);
 
         let mut next_page = has_removal.then_some(Seq::ZERO);
@@ -176,21 +210,28 @@ impl SearchIndexer {
         }
 
         batch.events.iter().for_each(|event| terms.add_event(event));
-        let entry = terms.into_entry(summary.id, summary.started_at);
-        let is_full = entry.terms.len() >= MAX_WORD_TERMS;
-        if entry.terms == stored {
-            return Ok(is_full);
+        let entry = Arc::new(terms.into_entry(summary.id, summary.started_at));
+        let bytes = size_of::<IndexEntry>() + size_of_val(&*entry.terms);
+
+        if batch.has_unsaved_result() || entry.terms != *earlier {
+            if batch.may_stay_unsaved && batch.is_running_chat() && entry.has_facts_of(&earlier) {
+                self.unsaved_entries.insert(site, summary.id, &entry);
+                return Ok(BatchOutcome::unsaved(batch, entry, bytes));
+            }
+
+            let write_all = |entries| self.write_entries(site, entries);
+            self.group.join(summary.id, IndexEntry::clone(&entry), write_all).await?;
+            if has_removal {
+                self.context.store.search_index().forget_replaced_terms().await?;
+            }
         }
 
-        let write_all = |entries: Vec<IndexEntry>| async move {
-            self.rebuild_if_lost(site).await?;
-            Ok(index.put_index_entries(site, entries).await?)
+        let outcome = if entry.terms.len() >= MAX_WORD_TERMS {
+            BatchOutcome::skipping_plain_messages(batch)
+        } else {
+            BatchOutcome::done(batch)
         };
-        self.group.join(summary.id, entry, write_all).await?;
-        if has_removal {
-            index.forget_replaced_terms().await?;
-        }
-        Ok(is_full)
+        Ok(outcome.keeping(batch, entry, bytes))
     }
 }
 
@@ -211,9 +252,7 @@ impl Subscriber for SearchIndexer {
         if batch.summary.erased {
             return BatchOutcome::done_or_retried(batch, self.erase_again(batch).await);
         }
-        match self.index_batch(batch).await {
-            Ok(true) => BatchOutcome::skipping_plain_messages(batch),
-            result => BatchOutcome::done_or_retried(batch, result.map(drop)),
-        }
+        let indexed = self.index_batch(batch).await;
+        indexed.unwrap_or_else(|error| BatchOutcome::done_or_retried(batch, Err(error)))
     }
 }

@@ -6,17 +6,22 @@ mod hits;
 mod indexer;
 
 use crate::CourierContext;
-use crate::follow::{CourierJob, Subscriber};
+use crate::follow::{CourierJob, KeptValues, Subscriber};
+use crate::reports::statistics::ReportJob;
+use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::principal::Principal;
-use frontdesk_desk_core::conversations::search::{IndexQuery, SearchFilter};
+use frontdesk_desk_core::conversations::search::{
+    IndexEntry, IndexMatch, IndexQuery, SearchFilter,
+};
 use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_desk_rpc::search::{Search, SearchPageRequest};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
-use frontdesk_rpc::ApiError;
+use frontdesk_rpc::{ApiError, is_format_active};
 use hits::HitReader;
 use indexer::SearchIndexer;
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 /// Two conversations of a site almost never have the same reference.
@@ -27,17 +32,39 @@ const MAX_ADDRESS_CANDIDATES: u32 = 5_000;
 pub(crate) struct SearchService {
     context: CourierContext,
     indexer: SearchIndexer,
+    unsaved_entries: Arc<KeptValues<IndexEntry>>,
+    reports: Arc<ReportJob>,
 }
 
 impl SearchService {
-    pub(crate) fn new(context: &CourierContext) -> Self {
-        Self { context: context.clone(), indexer: SearchIndexer::new(context) }
+    pub(crate) fn new(context: &CourierContext, reports: Arc<ReportJob>) -> Self {
+        let unsaved_entries = Arc::new(KeptValues::new());
+        let indexer = SearchIndexer::new(context, unsaved_entries.clone());
+        Self { context: context.clone(), indexer, unsaved_entries, reports }
+    }
+
+    /// Asks all couriers. `None` if one of them does not answer.
+    async fn gather_unsaved_matches(
+        &self,
+        queries: &[IndexQuery],
+        limit: u32,
+    ) -> Option<Vec<IndexMatch>> {
+        // Until then nothing stays unsaved, and a courier of version 0.1 would reject the call.
+        if !is_format_active(DataFormat::SECOND) {
+            return Some(Vec::new());
+        }
+
+        let found = match &self.context.all_couriers {
+            Some(couriers) => couriers.search.find_unsaved_matches(queries.to_vec(), limit).await,
+            None => self.find_unsaved_matches(queries.to_vec(), limit).await,
+        };
+        found.inspect_err(|error| tracing::debug!(%error, "failed to search running chats")).ok()
     }
 }
 
 impl CourierJob for SearchService {
     fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
-        vec![Arc::new(SearchIndexer::new(&self.context))]
+        vec![Arc::new(SearchIndexer::new(&self.context, self.unsaved_entries.clone()))]
     }
 }
 
@@ -49,7 +76,7 @@ impl Search for SearchService {
         filter: SearchFilter,
         page: SearchPageRequest,
     ) -> Result<v1::SearchConversationsResponse, ApiError> {
-        let incomplete = self.indexer.is_index_incomplete(&reader.site).await?;
+        let mut incomplete = self.indexer.is_index_incomplete(&reader.site).await?;
         let hit_reader = HitReader::new(&self.context, reader);
         let mut queries = Vec::new();
         for spelling in filter.list_spellings() {
@@ -61,7 +88,14 @@ impl Search for SearchService {
         }
 
         queries.extend(hit_reader.build_query_by_record_name(&filter).await?);
-        let mut found = hit_reader.find_page(queries, page).await?;
+        let restrict = |query: IndexQuery| query.after_page(page.after).readable_by(reader);
+        let queries = Vec::from_iter(queries.into_iter().map(restrict));
+
+        // Memory comes first, so that an entry that is saved in between is found in the index.
+        let unsaved = self.gather_unsaved_matches(&queries, page.limit + 1).await;
+        incomplete |= unsaved.is_none();
+        let unsaved = unsaved.unwrap_or_default();
+        let mut found = hit_reader.find_page(&queries, unsaved, page.limit).await?;
         hit_reader.apply_visible_names(&mut found.summaries).await?;
         let mut hits = hit_reader.build_hits(&found.summaries, &filter.text).await?;
         if let Some((visitors, _)) = &filter.customer {
@@ -75,6 +109,31 @@ impl Search for SearchService {
             next_page_token: found.page_token(),
             incomplete,
         })
+    }
+
+    async fn find_unsaved_matches(
+        &self,
+        queries: Vec<IndexQuery>,
+        limit: u32,
+    ) -> Result<Vec<IndexMatch>, ApiError> {
+        let Some(first) = queries.first() else { return Ok(Vec::new()) };
+        let mut matches = Vec::new();
+        for entry in self.unsaved_entries.list_of_site(&first.site) {
+            if queries.iter().any(|query| query.matches_entry(&entry)) {
+                matches.push(IndexMatch {
+                    conversation: entry.conversation,
+                    position: entry.position,
+                });
+            }
+        }
+
+        matches.sort_by_key(|found| Reverse(found.position));
+        matches.truncate(limit as usize);
+        Ok(matches)
+    }
+
+    async fn save_report_figures(&self, site: &SiteId) -> Result<Vec<u32>, ApiError> {
+        Ok(vec![self.reports.save_unsaved_figures(site).await?])
     }
 
     async fn list_candidates_with_address(

@@ -1,7 +1,7 @@
 //! Tests how the positions in the commit log pass from one courier to the next.
 
 use super::fixture::{CursorTable, due_cursor, finished_cursor, time};
-use crate::cursors::positions::{ClaimError, ShardClaim, ShardEpochs, ShardGroup, StreamPosition};
+use crate::cursors::positions::{ClaimError, ShardClaim, ShardEpochs, StreamPosition};
 use crate::shared::store::{CourierStore, CourierTestStore};
 use frontdesk_conversation::commit_log::{LogMark, LogPosition};
 use frontdesk_core::cluster::shard::ShardId;
@@ -39,12 +39,16 @@ async fn claim(store: &CourierStore, numbers: &[u16]) -> ShardClaim {
     store.claim_shards(&epochs(numbers), None).await.unwrap().0
 }
 
-async fn take_over(store: &CourierStore, numbers: &[u16]) -> Vec<ShardGroup> {
-    store.claim_shards(&epochs(numbers), None).await.unwrap().1
+async fn take_over(
+    store: &CourierStore,
+    numbers: &[u16],
+) -> Vec<(BTreeSet<ShardId>, StreamPosition)> {
+    let (_, groups) = store.claim_shards(&epochs(numbers), None).await.unwrap();
+    groups.into_iter().map(|group| (group.shards, group.position)).collect()
 }
 
 async fn save(store: &CourierStore, claim: ShardClaim, number: u64) -> Result<(), ClaimError> {
-    store.save_progress(claim, Some(&position(number)), Vec::new()).await
+    store.save_progress(claim, Some((&position(number), &Default::default())), Vec::new()).await
 }
 
 async fn count_open_claims(store: &CourierStore, claims: Vec<ShardClaim>) -> usize {
@@ -83,7 +87,8 @@ async fn closed_claim_stores_neither_cursors_nor_a_position(desk: &mut CourierTe
 
     let cursors = [finished_cursor(1), due_cursor(2, 10)];
     let changes = Vec::from_iter(cursors.iter().map(|one| (table.key(one.conversation), one)));
-    let saved = desk.save_progress(former, Some(&position(8)), changes).await;
+    let saved =
+        desk.save_progress(former, Some((&position(8), &Default::default())), changes).await;
 
     assert_eq!(saved, Err(ClaimError::Lost));
     assert_eq!(table.list_rows().await, [due_cursor(1, 10)]);

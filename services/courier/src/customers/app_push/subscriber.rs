@@ -99,11 +99,11 @@ impl AppPushSubscriber {
             // Unlike `Retry`, this lets a new reply reach the devices that work.
             let young_reply_at = events.waiting.map_or(retry_at, |(_, due_at)| due_at);
             let next = NextCall::At(retry_at.min(young_reply_at));
-            return Ok(BatchOutcome { cursor: batch.cursor, next });
+            return Ok(BatchOutcome::new(batch.cursor, next));
         }
 
         Ok(match events.waiting {
-            Some((cursor, due_at)) => BatchOutcome { cursor, next: NextCall::At(due_at) },
+            Some((cursor, due_at)) => BatchOutcome::new(cursor, NextCall::At(due_at)),
             None => BatchOutcome::done(batch),
         })
     }

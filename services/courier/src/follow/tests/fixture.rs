@@ -15,11 +15,14 @@ use frontdesk_conversation::{Command, Event, StartRequest};
 use frontdesk_conversation_proto::encode_event;
 use frontdesk_conversation_rpc::api::courier::{Courier as _, PushedCommit, PushedEvent};
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq, SiteId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_desk_fakes::{FakeRoles, TestSite};
+use frontdesk_desk_store::desk::Row;
+use frontdesk_desk_store::sql;
 use frontdesk_fakes::{
     Fault, TestClock, at_second, conversation_id, demo_site, new_message, start_request,
     test_principal,
@@ -107,6 +110,7 @@ pub(super) struct Fixture {
 
 impl Fixture {
     pub(super) async fn new(subscribers: &[&Arc<Recorder>]) -> Self {
+        frontdesk_rpc::learn_active_format(DataFormat::SECOND);
         let (clock_brake, released) = std::sync::mpsc::sync_channel::<()>(1);
         tokio::task::spawn_blocking(move || released.recv());
         let clock = TestClock::running_from(at_second(1_800_000_000));
@@ -261,6 +265,11 @@ impl Fixture {
     /// The rows of the subscriber "prompt", except the stuck ones.
     pub(super) async fn list_rows(&self) -> Vec<SubscriberCursor> {
         self.job.list_rows(&self.site, "prompt").await
+    }
+
+    /// The rows of all subscribers.
+    pub(super) async fn count_rows(&self) -> u64 {
+        self.context.store.fetch_one(sql!("SELECT count(*) FROM cursors"), Row::read).await.unwrap()
     }
 
     pub(super) fn count_journal_reads(&self) -> usize {

@@ -3,6 +3,7 @@
 mod erased_content;
 mod fixture;
 mod hand_over;
+mod held_work;
 mod paces;
 mod pushes_and_log;
 mod recorder;

@@ -164,9 +164,11 @@ async fn row_that_knows_of_a_lost_commit_hides_no_later_event() {
     let follower = test.start_follower().await;
     let id = test.push(&follower, test.start_chat()).await.entry.conversation;
     let timer = test.now() + Millis::from_secs(5);
-    prompt.answer_with(move |batch| BatchOutcome {
-        cursor: batch.last_seq(),
-        next: if batch.now < timer { NextCall::At(timer) } else { NextCall::OnNewEvents },
+    prompt.answer_with(move |batch| {
+        BatchOutcome::new(
+            batch.last_seq(),
+            if batch.now < timer { NextCall::At(timer) } else { NextCall::OnNewEvents },
+        )
     });
     test.push(&follower, test.build_commit_that_gets_lost(id)).await;
     test.finish_next_round().await;

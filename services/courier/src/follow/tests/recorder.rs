@@ -84,7 +84,7 @@ impl Recorder {
     pub(super) fn fail_in(&self, id: ConversationId, next: fn(&EventBatch) -> NextCall) {
         self.answer_with(move |batch| {
             if batch.summary.id == id {
-                BatchOutcome { cursor: batch.cursor, next: next(batch) }
+                BatchOutcome::new(batch.cursor, next(batch))
             } else {
                 BatchOutcome::done(batch)
             }

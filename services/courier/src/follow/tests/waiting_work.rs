@@ -121,7 +121,7 @@ async fn timer_survives_a_restart_and_repeats_kept_events() {
     let due_at = test.now() + Millis::from_mins(10);
     prompt.answer_with(move |batch| {
         if batch.now < due_at {
-            BatchOutcome { cursor: batch.cursor, next: NextCall::At(due_at) }
+            BatchOutcome::new(batch.cursor, NextCall::At(due_at))
         } else {
             BatchOutcome::done(batch)
         }

@@ -166,7 +166,7 @@ impl WebhookSubscriber {
         let (cursor, newest, count) = match find_unread_step(&self.context, batch, delay).await {
             Ok(UnreadStep::Report { cursor, newest, count }) => (cursor, newest, count),
             Ok(UnreadStep::Wait { cursor, until }) => {
-                return BatchOutcome { cursor, next: NextCall::At(until) };
+                return BatchOutcome::new(cursor, NextCall::At(until));
             }
             Ok(UnreadStep::Nothing) => return BatchOutcome::done(batch),
             Err(error) => return BatchOutcome::done_or_retried(batch, Err(error)),
@@ -210,7 +210,7 @@ impl WebhookSubscriber {
             Some(at) => NextCall::Retry { at, error },
             None => NextCall::Stuck { error },
         };
-        BatchOutcome { cursor, next }
+        BatchOutcome::new(cursor, next)
     }
 }
 
@@ -237,7 +237,7 @@ impl Subscriber for WebhookSubscriber {
         let mut cursor = batch.cursor;
         for event in &batch.events {
             if cursor != batch.cursor && Instant::now() >= turn_ends_at {
-                return BatchOutcome { cursor, next: NextCall::At(self.sender.now()) };
+                return BatchOutcome::new(cursor, NextCall::At(self.sender.now()));
             }
             if let Some(result) = self.deliver_event(batch, event, &customer).await {
                 if let Err(error) = result {

@@ -1,20 +1,27 @@
 //! Computes what each conversation adds to the reports, and renews the sums of periods.
+//!
+//! The shares follow from all events, so no stored state can drift. The counter of a recent
+//! conversation stays in memory, so that a call applies only the new events. Further messages of a
+//! running chat stay unsaved until its next other event, or until somebody asks for a report.
+
+mod counted_conversation;
 
 use crate::CourierContext;
 use crate::follow::{
-    BatchOutcome, CallGroup, CourierJob, EventBatch, Pace, Subscriber, SubscriberProfile,
-    SubscriberStart, WorkPlace,
+    BatchOutcome, CallGroup, CourierJob, EventBatch, KeptValues, Pace, Subscriber,
+    SubscriberProfile, SubscriberStart, WorkPlace,
 };
+use counted_conversation::{CountedConversation, SharesToSave};
 use frontdesk_conversation::access::SystemRight;
 use frontdesk_conversation::{Event, EventBody};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::reports::statistics::FigureCounter;
 use frontdesk_desk_core::sites::configuration::SiteConfig;
-use frontdesk_desk_store::desk::{DeskStoreError, ReportShare, StoreResult};
+use frontdesk_desk_store::desk::{DeskStoreError, StoreResult};
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::WorkCause;
+use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -30,8 +37,11 @@ const RENEWAL_INTERVAL: Duration = Duration::from_secs(5 * 60);
 /// So many periods do not wait. An import or a rebuild has made them stale.
 const URGENT_STALE_PERIODS: usize = 1_000;
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);
-/// Counting reads all events. So the later messages of a live chat count with its next other event.
+/// Without its counter, a long live chat would be read whole. Its messages then count with its next
+/// other event.
 const LONG_CHAT_EVENTS: u32 = 50;
+/// A report waits until these are written. Those of a larger team follow within minutes.
+const MAX_SAVES_FOR_REPORT: usize = 200;
 
 /// Existing shares stay until they are replaced, so reports keep working.
 pub(crate) async fn begin_rebuild(context: &CourierContext, site: &SiteId) -> Result<(), ApiError> {
@@ -39,45 +49,72 @@ pub(crate) async fn begin_rebuild(context: &CourierContext, site: &SiteId) -> Re
     context.cursors.replay_from(site, SUBSCRIBER_NAME, Timestamp::ZERO).await
 }
 
-struct CountedConversation {
-    shares: Vec<ReportShare>,
-    /// An earlier call may have stored the shares up to this event.
-    cursor: Seq,
-}
+type SharedCount = Mutex<CountedConversation>;
 
 /// Belongs to one site.
 struct ShareWriter {
     context: CourierContext,
-    group: CallGroup<CountedConversation>,
+    group: CallGroup<SharesToSave>,
+    unsaved: Arc<KeptValues<SharedCount>>,
 }
 
 impl ShareWriter {
-    async fn count_and_write(&self, batch: &EventBatch) -> Result<(), ApiError> {
-        let shares = count_conversation(&self.context, batch).await?;
-        if shares.is_empty() {
-            return Ok(());
-        }
-        let counted = CountedConversation { shares, cursor: batch.cursor };
-        self.group.join(batch.summary.id, counted, |all| self.write_shares(all)).await
-    }
-
-    async fn write_shares(&self, counted: Vec<CountedConversation>) -> Result<(), ApiError> {
-        let mut changed = Vec::new();
-        let mut maybe_stored = Vec::new();
-        for CountedConversation { shares, cursor } in counted {
-            if shares.iter().any(|share| share.head <= cursor) {
-                maybe_stored.extend(shares);
-            } else {
-                changed.extend(shares);
-            }
+    async fn count_and_write(&self, batch: &EventBatch) -> Result<BatchOutcome, ApiError> {
+        let is_message = |event: &Event| matches!(event.body, EventBody::Message { .. });
+        let has_only_messages = batch.events.iter().all(is_message);
+        let kept = batch.kept_value::<SharedCount>();
+        let is_long_chat =
+            batch.summary.phase.is_live() && batch.cursor > Seq::new(LONG_CHAT_EVENTS);
+        // The first batch of a rebuild must replace all shares, because later ones keep the stored ones.
+        let is_middle_batch = batch.has_more && batch.cursor > Seq::ZERO;
+        if batch.summary.is_side_conversation()
+            || (!batch.has_unsaved_result()
+                && (is_middle_batch || (is_long_chat && has_only_messages && kept.is_none())))
+        {
+            return Ok(BatchOutcome::skipping_plain_messages(batch));
         }
 
-        let store = &self.context.store;
-        store.drop_unchanged_shares(&mut maybe_stored).await?;
-        changed.extend(maybe_stored);
-        store.write_report_shares(&changed).await?;
-        Ok(())
+        let shared = match kept {
+            Some(kept) => kept,
+            None => Arc::new(Mutex::new(count_earlier_events(&self.context, batch).await?)),
+        };
+        let has_first_response = shared.lock().apply_batch(batch);
+        let bytes = shared.lock().estimate_bytes();
+
+        // The page Live shows the first responses, and asks no courier.
+        let may_wait = batch.is_running_chat() && has_only_messages && !has_first_response;
+        if batch.may_stay_unsaved && may_wait {
+            self.unsaved.insert(&batch.site.id, batch.summary.id, &shared);
+            return Ok(BatchOutcome::unsaved(batch, shared, bytes));
+        }
+
+        let to_save = shared.lock().list_unsaved_shares();
+        let head = to_save.head;
+        if !to_save.shares.is_empty() {
+            let write_all = |all| write_shares(&self.context, all);
+            self.group.join(batch.summary.id, to_save, write_all).await?;
+        }
+        shared.lock().mark_saved(head);
+
+        let outcome = BatchOutcome::skipping_plain_messages(batch);
+        Ok(if batch.has_more { outcome } else { outcome.keeping(batch, shared, bytes) })
     }
+}
+
+async fn write_shares(context: &CourierContext, all: Vec<SharesToSave>) -> Result<(), ApiError> {
+    let mut changed = Vec::new();
+    let mut maybe_stored = Vec::new();
+    for SharesToSave { shares, may_be_stored, .. } in all {
+        if may_be_stored {
+            maybe_stored.extend(shares);
+        } else {
+            changed.extend(shares);
+        }
+    }
+
+    context.store.drop_unchanged_shares(&mut maybe_stored).await?;
+    changed.extend(maybe_stored);
+    Ok(context.store.write_report_shares(&changed).await?)
 }
 
 #[async_impl]
@@ -94,63 +131,64 @@ impl Subscriber for ShareWriter {
     }
 
     async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
-        match self.count_and_write(batch).await {
-            Ok(()) => BatchOutcome::skipping_plain_messages(batch),
-            failed => BatchOutcome::done_or_retried(batch, failed),
-        }
+        let counted = self.count_and_write(batch).await;
+        counted.unwrap_or_else(|error| BatchOutcome::done_or_retried(batch, Err(error)))
     }
 }
 
-/// The shares follow from all events, so no stored state can drift.
-async fn count_conversation(
+/// Reads the events before the batch. For the first batch of several, it reads all events.
+async fn count_earlier_events(
     context: &CourierContext,
     batch: &EventBatch,
-) -> Result<Vec<ReportShare>, ApiError> {
-    let is_message = |event: &Event| matches!(event.body, EventBody::Message { .. });
-    let is_long_chat = batch.summary.phase.is_live() && batch.cursor > Seq::new(LONG_CHAT_EVENTS);
-    // The first batch of a rebuild must replace all shares, because later batches keep the stored ones.
-    let is_middle_batch = batch.has_more && batch.cursor > Seq::ZERO;
-    if is_middle_batch
-        || batch.summary.is_side_conversation()
-        || (is_long_chat && batch.events.iter().all(is_message))
-    {
-        return Ok(Vec::new());
-    }
-
-    let conversation = batch.summary.id;
-    let mut counter = FigureCounter::new(conversation);
-    let mut head = Seq::ZERO;
+) -> Result<CountedConversation, ApiError> {
+    let id = batch.summary.id;
+    let mut counted = CountedConversation::new(batch);
     let needed = if batch.has_more { Seq::new(u32::MAX) } else { batch.cursor };
-    while head < needed {
+    while counted.head() < needed {
         let page =
-            context.sessions.follow_event_page(conversation, head, SystemRight::Reports).await?;
+            context.sessions.follow_event_page(id, counted.head(), SystemRight::Reports).await?;
         for followed in page.events {
             let event = followed.into_event()?;
-            counter.apply_event(&event);
-            head = event.seq;
+            if event.seq <= needed {
+                counted.apply_event(&event);
+            }
         }
         if !page.has_more {
             break;
         }
     }
-
-    batch.events.iter().filter(|event| event.seq > head).for_each(|e| counter.apply_event(e));
-    let shares =
-        counter.into_shares(&batch.site).into_iter().map(|(began_at, share)| ReportShare {
-            site: batch.site.id.clone(),
-            conversation,
-            head: share.changed_by,
-            began_at,
-            cells: share.cells,
-        });
-    Ok(shares.collect())
+    Ok(counted)
 }
 
-pub(crate) struct ReportJob(pub(crate) CourierContext);
+pub(crate) struct ReportJob {
+    context: CourierContext,
+    unsaved: Arc<KeptValues<SharedCount>>,
+}
 
 impl ReportJob {
+    pub(crate) fn new(context: &CourierContext) -> Self {
+        Self { context: context.clone(), unsaved: Arc::new(KeptValues::new()) }
+    }
+
+    /// Returns the number of saved conversations. A call may write one of them at the same time,
+    /// which is safe, because a share never replaces a newer one.
+    pub(crate) async fn save_unsaved_figures(&self, site: &SiteId) -> Result<u32, ApiError> {
+        let mut unsaved = self.unsaved.list_of_site(site);
+        unsaved.retain(|counted| counted.lock().has_unsaved_events());
+        unsaved.truncate(MAX_SAVES_FOR_REPORT);
+
+        let all = Vec::from_iter(unsaved.iter().map(|one| one.lock().list_unsaved_shares()));
+        let heads = Vec::from_iter(all.iter().map(|to_save| to_save.head));
+        write_shares(&self.context, all).await?;
+        for (counted, head) in unsaved.iter().zip(heads) {
+            counted.lock().mark_saved(head);
+        }
+        Ok(unsaved.len() as u32)
+    }
+
     async fn renew_stale_sums(&self, due_at: &mut Instant) -> StoreResult<()> {
-        let periods = self.0.store.list_stale_report_periods(self.0.clock.now()).await?;
+        let periods =
+            self.context.store.list_stale_report_periods(self.context.clock.now()).await?;
         if Instant::now() < *due_at && periods.len() < URGENT_STALE_PERIODS {
             return Ok(());
         }
@@ -159,7 +197,7 @@ impl ReportJob {
         let mut outcome = Ok(());
         for period in periods {
             let started = Instant::now();
-            match self.0.store.renew_report_sums(&period).await {
+            match self.context.store.renew_report_sums(&period).await {
                 // A damaged share must not hold up other periods.
                 damaged @ Err(DeskStoreError::Damaged(_)) => outcome = damaged,
                 result => result?,
@@ -175,7 +213,11 @@ impl ReportJob {
 impl CourierJob for ReportJob {
     fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         let group = CallGroup::with_interval(WRITE_INTERVAL);
-        vec![Arc::new(ShareWriter { context: self.0.clone(), group })]
+        vec![Arc::new(ShareWriter {
+            context: self.context.clone(),
+            group,
+            unsaved: self.unsaved.clone(),
+        })]
     }
 
     async fn run_singleton(&self, stop: CancellationToken) {

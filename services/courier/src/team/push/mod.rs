@@ -138,10 +138,10 @@ impl PushSubscriber {
             }
         }
 
-        Ok(BatchOutcome {
-            cursor: plan.first_postponed.map_or(batch.last_seq(), |seq| Seq::new(seq.get() - 1)),
-            next: plan.plan_again_at.map_or(NextCall::OnNewEvents, NextCall::At),
-        })
+        Ok(BatchOutcome::new(
+            plan.first_postponed.map_or(batch.last_seq(), |seq| Seq::new(seq.get() - 1)),
+            plan.plan_again_at.map_or(NextCall::OnNewEvents, NextCall::At),
+        ))
     }
 
     /// Returns the occasions of the pushes that have left.

@@ -66,6 +66,8 @@ async fn replayed_events_send_no_second_push() {
         cursor: Seq::ZERO,
         events: roles.sessions.events(chat),
         has_more: false,
+        kept: None,
+        may_stay_unsaved: false,
         attempts: 0,
         failing_since: None,
         now: at_second(110),

@@ -5,11 +5,13 @@ use super::selection::CustomerSelection;
 use super::service::VisitorDataService;
 use crate::shared::error::DeskError;
 use frontdesk_conversation::LinkKind;
+use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::shortened::Shortened;
 use frontdesk_desk_core::conversations::search::{IndexQuery, SearchFilter};
 use frontdesk_desk_store::desk::{MAX_FOUND_TEXTS, TextPlace};
 use frontdesk_proto::v1::Leftover;
+use frontdesk_rpc::is_format_active;
 use std::collections::BTreeSet;
 
 const MAX_NAMES_OF_PLACE: usize = 20;
@@ -92,9 +94,20 @@ impl VisitorDataService {
         let index = self.desk.store.search_index();
         let mut names = FoundNames::new();
         let mut others = BTreeSet::new();
-        for text in list_names_and_addresses(selection) {
-            let query = IndexQuery::from_filter(site, &SearchFilter { text, ..Default::default() });
-            let found = index.find_index_matches(&query, MAX_FOUND_TEXTS).await?;
+        let filters = list_names_and_addresses(selection).into_iter();
+        let filters = filters.map(|text| SearchFilter { text, ..Default::default() });
+        let queries = Vec::from_iter(filters.map(|filter| IndexQuery::from_filter(site, &filter)));
+
+        if let Some(search) = self.search.get()
+            && is_format_active(DataFormat::SECOND)
+        {
+            let found = search.find_unsaved_matches(queries.clone(), MAX_FOUND_TEXTS).await;
+            let is_complete = found.as_ref().is_ok_and(|all| all.len() < MAX_FOUND_TEXTS as usize);
+            names.extend((!is_complete).then(String::new));
+            others.extend(found.unwrap_or_default().into_iter().map(|found| found.conversation));
+        }
+        for query in &queries {
+            let found = index.find_index_matches(query, MAX_FOUND_TEXTS).await?;
             names.extend((found.len() == MAX_FOUND_TEXTS as usize).then(String::new));
             others.extend(found.into_iter().map(|found| found.conversation));
         }

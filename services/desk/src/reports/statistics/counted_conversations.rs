@@ -1,6 +1,6 @@
 //! Lists the conversations behind a figure. It reads the same shares as a report, so the two agree.
 
-use super::report::{create_filtered_table, saturate_to_u32};
+use super::report::{add_latest_messages, create_filtered_table, saturate_to_u32};
 use super::service::StatisticsService;
 use crate::conversations::inbox::load_summaries;
 use crate::shared::api::{ApiCall, CallTo};
@@ -39,6 +39,7 @@ pub(super) async fn list_counted_conversations(
     call: CallTo<StatisticsService>,
     request: v1::ListCountedConversationsRequest,
 ) -> Result<v1::ListCountedConversationsResponse, DeskError> {
+    add_latest_messages(&call).await;
     let (found, next_page_token) = find_counted_shares(&call, &request).await?;
     let ids = Vec::from_iter(found.iter().map(|share| share.conversation));
     if request.include_surveys {

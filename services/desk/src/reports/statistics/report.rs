@@ -5,6 +5,7 @@ use super::service::StatisticsService;
 use crate::shared::api::CallTo;
 use crate::shared::error::DeskError;
 use frontdesk_conversation::opening_hours::day_bounds;
+use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId};
 use frontdesk_desk_core::reports::statistics::{
     AgentConcurrency, CountStatistic, Dimension, DurationDistribution, DurationStatistic,
@@ -15,7 +16,7 @@ use frontdesk_desk_rpc::statistics::QueueDayCounts;
 use frontdesk_desk_store::desk::damaged_report_error;
 use frontdesk_proto::convert::millis_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::ApiError;
+use frontdesk_rpc::{ApiError, is_format_active};
 use frontdesk_runtime::tasks::spawn_blocking;
 use std::collections::{BTreeMap, HashMap};
 
@@ -31,6 +32,7 @@ pub(super) async fn get_statistics(
 ) -> Result<v1::GetStatisticsResponse, DeskError> {
     let range = call.feature.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
     let mut tables = create_tables(&request)?;
+    add_latest_messages(&call).await;
     call.desk.store.fill_report_tables(call.site(), range, &mut tables, MAX_REPORT_ROWS).await?;
     if !call.desk.load_site_config(call.site()).await?.scorecards.is_empty() {
         call.desk.store.add_reviews_to_report(call.site(), range, &mut tables).await?;
@@ -47,6 +49,16 @@ pub(super) async fn get_statistics(
     let (mut report, accounts) = converted.ok_or_else(damaged_report_error)?;
     name_and_sort_groups(&call, &mut report, &group_by, &accounts).await?;
     Ok(report)
+}
+
+/// The couriers save the further messages of a running chat only now and then. If one of them does not
+/// answer, the report shows what is saved.
+pub(super) async fn add_latest_messages(call: &CallTo<StatisticsService>) {
+    if is_format_active(DataFormat::SECOND)
+        && let Err(error) = call.courier.search.save_report_figures(call.site()).await
+    {
+        tracing::debug!(%error, "failed to save the figures of running chats");
+    }
 }
 
 impl StatisticsService {

@@ -4,16 +4,8 @@
 use super::error::DeskStoreError;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_desk_core::conversations::search::{IndexEntry, IndexPosition, IndexQuery, Term};
+use frontdesk_desk_core::conversations::search::{IndexEntry, IndexMatch, IndexQuery, Term};
 use std::collections::BTreeMap;
-
-/// An entry that matches a query.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct IndexMatch {
-    pub conversation: ConversationId,
-    /// Continues the query with `IndexQuery::after_page`.
-    pub position: IndexPosition,
-}
 
 /// Indexing and searching delay no short statement of the store.
 #[async_trait]

@@ -3,11 +3,11 @@
 use super::desk::{PostgresDesk, unavailable};
 use super::fair_pool::FairPostgresPool;
 use crate::desk::DeskStoreError;
-use crate::desk::search_index::{IndexMatch, SearchIndexStore, name_index_mark};
+use crate::desk::search_index::{SearchIndexStore, name_index_mark};
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_desk_core::conversations::search::{
-    IndexEntry, IndexPosition, IndexQuery, MatchFrequency, Term,
+    IndexEntry, IndexMatch, IndexPosition, IndexQuery, MatchFrequency, Term,
 };
 use frontdesk_store::postgres::connection_pool::QueryParams;
 use std::collections::BTreeMap;

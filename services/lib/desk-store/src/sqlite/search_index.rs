@@ -4,10 +4,12 @@
 use super::call_limits::{WAL_TRUNCATE_TIMEOUT, task_error_to_desk_error};
 use super::desk::SqliteDesk;
 use crate::desk::DeskStoreError;
-use crate::desk::search_index::{IndexMatch, SearchIndexStore, name_index_mark};
+use crate::desk::search_index::{SearchIndexStore, name_index_mark};
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_desk_core::conversations::search::{IndexEntry, IndexPosition, IndexQuery, Term};
+use frontdesk_desk_core::conversations::search::{
+    IndexEntry, IndexMatch, IndexPosition, IndexQuery, Term,
+};
 use frontdesk_store::sqlite::database_file::{retry_wal_truncation, truncate_wal};
 use frontdesk_store::sqlite_step;
 use rusqlite::{Connection, OptionalExtension as _, params};

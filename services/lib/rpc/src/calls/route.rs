@@ -15,7 +15,7 @@ pub enum CallTarget {
     ShardOwner(NodeRole, ShardId),
     /// Any live process of a role.
     AnyNode(NodeRole),
-    /// Every live process of a role. Their answers must be Protobuf lists, which are joined.
+    /// Every live process of a role. Their answers must be lists, which are joined.
     EveryNode(NodeRole),
     /// The process that the client was created for.
     ConnectedProcess,

@@ -4,8 +4,8 @@
 
 use super::ClusterClient;
 use crate::calls::{
-    CallRoute, CallSender, CallTarget, EncodedAnswerFuture, JsonCallSender, RpcMethod, ToCluster,
-    call_once, decode_json,
+    CallEncoding, CallRoute, CallSender, CallTarget, EncodedAnswerFuture, JsonCallSender,
+    RpcMethod, ToCluster, call_once, decode_json, encode_json,
 };
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
@@ -41,6 +41,10 @@ impl ClusterClient {
             async move { call_once(channel?, method, request, deadline).await }
         }));
         let answers = answers.await.into_iter().collect::<Result<Vec<_>, _>>()?;
+        if method.encoding == CallEncoding::Json {
+            let lists = answers.iter().map(|answer| decode_json::<Vec<serde_json::Value>>(answer));
+            return encode_json(&lists.collect::<Result<Vec<_>, _>>()?.concat());
+        }
         // Protobuf reads a sequence of messages as one, with their lists joined.
         Ok(answers.concat().into())
     }

@@ -60,7 +60,7 @@ pub(crate) fn build_context(
     let deps = CourierDeps {
         visitor_data: <dyn VisitorData>::from_stand_in(roles.desk.clone()),
         assistant: Arc::new(frontdesk_desk_rpc::assistant::AbsentAssistant),
-        inbox_notices: None,
+        all_couriers: None,
         publish_to_gateways: Arc::new(|_| {}),
         presence: roles.presence.clone(),
         sessions: roles.sessions.clone(),

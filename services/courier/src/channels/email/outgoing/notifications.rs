@@ -205,5 +205,5 @@ impl NotificationSubscriber {
 }
 
 fn postpone(notification: &PlannedNotification, until: Timestamp) -> BatchOutcome {
-    BatchOutcome { cursor: Seq::new(notification.seq.get() - 1), next: NextCall::At(until) }
+    BatchOutcome::new(Seq::new(notification.seq.get() - 1), NextCall::At(until))
 }

@@ -65,9 +65,8 @@ impl Subscriber for EmailSubscriber {
         {
             return BatchOutcome::done(batch);
         }
-        self.send_due_emails(batch).await.unwrap_or_else(|error| BatchOutcome {
-            cursor: batch.cursor,
-            next: retry_later(batch, error.to_string()),
+        self.send_due_emails(batch).await.unwrap_or_else(|error| {
+            BatchOutcome::new(batch.cursor, retry_later(batch, error.to_string()))
         })
     }
 }
@@ -120,7 +119,7 @@ impl EmailSubscriber {
                     self.record_status(&summary, &email, status, &events).await?;
                 }
                 let next = NextCall::At(self.0.context.clock.now());
-                return Ok(BatchOutcome { cursor: batch.cursor, next });
+                return Ok(BatchOutcome::new(batch.cursor, next));
             }
 
             let is_deferred =
@@ -151,7 +150,7 @@ impl EmailSubscriber {
             None if batch.has_more && cursor > batch.cursor => NextCall::At(batch.now),
             None => NextCall::At(due_at),
         };
-        Ok(BatchOutcome { cursor, next })
+        Ok(BatchOutcome::new(cursor, next))
     }
 
     async fn fail_removed_reply(

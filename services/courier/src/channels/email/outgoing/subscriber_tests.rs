@@ -51,6 +51,8 @@ async fn unread_reply_in_a_chat_is_emailed_once_when_the_address_comes_later() {
         cursor,
         events: sessions.events(id).split_off(cursor.get() as usize),
         has_more: false,
+        kept: None,
+        may_stay_unsaved: false,
         head: sessions.summary(id).head_seq,
         attempts: 0,
         failing_since: None,

@@ -264,7 +264,12 @@ fn find_start_of_wait(
 impl ConversationSummary {
     /// Since when the customer waits for an agent or for an answer.
     pub fn customer_waiting_since(&self) -> Option<Timestamp> {
-        find_start_of_wait(&self.phase, self.waiting_since, &self.request)
+        self.customer_waiting_since_in(&self.request)
+    }
+
+    /// The same for a request that has got the plain events after this summary.
+    pub fn customer_waiting_since_in(&self, request: &Request) -> Option<Timestamp> {
+        find_start_of_wait(&self.phase, self.waiting_since, request)
     }
 
     /// Adds an event of a live chat that has stored no summary.

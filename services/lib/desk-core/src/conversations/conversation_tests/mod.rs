@@ -48,7 +48,7 @@ impl ChatWithRules {
         let mut counter = FigureCounter::new(self.conversation.id());
         self.events.iter().for_each(|event| counter.apply_event(event));
         let cells = Vec::from_iter(
-            counter.into_shares(&SiteConfig::default()).into_values().map(|share| share.cells),
+            counter.list_shares(&SiteConfig::default()).into_values().map(|share| share.cells),
         )
         .concat();
 

@@ -54,7 +54,7 @@ proptest! {
         let [then, mut now] = [split, events.len()].map(|count| {
             let mut counter = FigureCounter::new(conversation.id());
             events[..count].iter().for_each(|event| counter.apply_event(event));
-            let shares = counter.into_shares(&Default::default());
+            let shares = counter.list_shares(&Default::default());
             BTreeMap::from_iter(shares.iter().map(|(at, share)| (*at, read_final_figures(*at, share))))
         });
 

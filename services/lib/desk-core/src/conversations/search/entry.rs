@@ -73,6 +73,24 @@ pub struct IndexEntry {
     pub terms: Vec<Term>,
 }
 
+impl IndexEntry {
+    /// Whether the two differ only in words.
+    pub fn has_facts_of(&self, other_terms: &[Term]) -> bool {
+        fn facts(terms: &[Term]) -> &[Term] {
+            &terms[terms.partition_point(|term| term.is_word())..]
+        }
+        facts(&self.terms) == facts(other_terms)
+    }
+}
+
+/// An entry that matches a query.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+pub struct IndexMatch {
+    pub conversation: ConversationId,
+    /// Continues the query with `IndexQuery::after_page`.
+    pub position: IndexPosition,
+}
+
 /// The text that a person or a bot has written in this event. A question does not count, because
 /// its choices would match every conversation that was asked it. Neither do the articles that the
 /// assistant offers or quotes.
@@ -100,14 +118,16 @@ pub fn searchable_text(event: &Event) -> Option<&str> {
 #[derive(Debug)]
 pub struct EntryTerms<'s> {
     site: &'s SiteId,
-    terms: HashSet<Term>,
+    /// Sorted. A long conversation has thousands, so they are not hashed again for each message.
+    stored: &'s [Term],
+    added: HashSet<Term>,
 }
 
 impl<'s> EntryTerms<'s> {
     /// Keeps the words of the stored terms, and drops facts that may have changed.
-    pub fn from_stored_terms(site: &'s SiteId, stored: &[Term]) -> Self {
-        let permanent = stored.iter().copied().filter(|term| term.is_permanent());
-        Self { site, terms: permanent.chain([Term::of_mark(site, Mark::Any)]).collect() }
+    pub fn from_stored_terms(site: &'s SiteId, stored: &'s [Term]) -> Self {
+        let stored = &stored[..stored.partition_point(|term| term.is_permanent())];
+        Self { site, stored, added: [Term::of_mark(site, Mark::Any)].into() }
     }
 
     pub fn add_summary(&mut self, summary: &ConversationSummary) {
@@ -115,7 +135,7 @@ impl<'s> EntryTerms<'s> {
         self.add_name(&summary.visitor.name);
         for address in summary.addresses.iter() {
             let owner = address.claim().owner_id(self.site);
-            self.terms.insert(Term::of_address_owner(self.site, owner));
+            self.add_term(Term::of_address_owner(self.site, owner));
             if address.is_email() {
                 self.add_address(address.as_str());
             }
@@ -134,7 +154,7 @@ impl<'s> EntryTerms<'s> {
         self.add_queue(&summary.queue);
         self.add_state(SearchedState::of_phase(&summary.phase, summary.assignee.is_some()));
         if !summary.phase.is_live() {
-            self.terms.insert(Term::of_mark(self.site, Mark::ReadableByAllAgents));
+            self.add_term(Term::of_mark(self.site, Mark::ReadableByAllAgents));
             self.add_fact(TermKind::ReadableInQueue, summary.queue.as_str());
         }
 
@@ -204,8 +224,8 @@ impl<'s> EntryTerms<'s> {
 
     /// An address counts as a name, too, so that a part of it finds the customer.
     pub fn add_address(&mut self, address: &str) {
-        if !address.is_empty() && self.terms.len() < MAX_PERMANENT_TERMS {
-            self.terms.insert(Term::of_address(self.site, address));
+        if !address.is_empty() && self.count_terms() < MAX_PERMANENT_TERMS {
+            self.add_term(Term::of_address(self.site, address));
             for kind in [TermKind::Name, TermKind::Word] {
                 self.add_words(kind, address, MinPrefixChars::OF_TEXTS, MAX_PERMANENT_TERMS);
             }
@@ -213,13 +233,13 @@ impl<'s> EntryTerms<'s> {
     }
 
     pub fn add_agent(&mut self, agent: AgentId) {
-        if self.terms.len() < MAX_PERMANENT_TERMS {
+        if self.count_terms() < MAX_PERMANENT_TERMS {
             self.add_fact(TermKind::Agent, agent.as_bytes());
         }
     }
 
     pub fn add_tag(&mut self, tag: &str) {
-        self.terms.insert(Term::of_tag(self.site, tag));
+        self.add_term(Term::of_tag(self.site, tag));
     }
 
     pub fn add_queue(&mut self, queue: &QueueId) {
@@ -232,25 +252,38 @@ impl<'s> EntryTerms<'s> {
             self.add_fact(TermKind::State, [SearchedState::Open as u8]);
         }
         if matches!(state, SearchedState::Resolved | SearchedState::Snoozed) {
-            self.terms.insert(Term::of_mark(self.site, Mark::ReadableByAllAgents));
+            self.add_term(Term::of_mark(self.site, Mark::ReadableByAllAgents));
         }
     }
 
     pub fn into_entry(self, conversation: ConversationId, started_at: Timestamp) -> IndexEntry {
         let position = IndexPosition::of_conversation(conversation, started_at);
-        let mut terms = Vec::from_iter(self.terms);
-        terms.sort_unstable();
+        let mut terms = Vec::with_capacity(self.count_terms());
+        terms.extend(self.stored);
+        terms.extend(self.added);
+        // This sort finds the sorted part, and only merges it.
+        terms.sort();
         IndexEntry { conversation, position, terms }
     }
 
+    fn count_terms(&self) -> usize {
+        self.stored.len() + self.added.len()
+    }
+
+    fn add_term(&mut self, term: Term) {
+        if self.stored.binary_search(&term).is_err() {
+            self.added.insert(term);
+        }
+    }
+
     fn add_fact(&mut self, kind: TermKind, value: impl AsRef<[u8]>) {
-        self.terms.insert(Term::of_value(self.site, kind, value));
+        self.add_term(Term::of_value(self.site, kind, value));
     }
 
     fn add_words(&mut self, kind: TermKind, text: &str, prefix: MinPrefixChars, max_terms: usize) {
-        if self.terms.len() < max_terms {
+        if self.count_terms() < max_terms {
             for_each_indexed_word(text, prefix, |word, _| {
-                if self.terms.len() < max_terms {
+                if self.count_terms() < max_terms {
                     self.add_fact(kind, word);
                 }
             });

@@ -17,7 +17,8 @@ mod tokenizer;
 pub use customers::{name_matches_query, terms_of_customer, terms_of_customer_query};
 pub use endings::strip_ending;
 pub use entry::{
-    EntryTerms, IndexEntry, IndexPosition, MAX_WORD_TERMS, SearchedState, searchable_text,
+    EntryTerms, IndexEntry, IndexMatch, IndexPosition, MAX_WORD_TERMS, SearchedState,
+    searchable_text,
 };
 pub use excerpt::{Excerpt, ExcerptFinder, ExcerptPart};
 pub use query::{IndexQuery, MatchFrequency, SearchFilter};

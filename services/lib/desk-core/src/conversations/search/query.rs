@@ -41,14 +41,14 @@ impl SearchFilter {
 }
 
 /// How many entries a query may match. A database chooses its plan by this, never its result.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum MatchFrequency {
     Rare,
     Unknown,
 }
 
 /// Selects entries of one site.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct IndexQuery {
     pub site: SiteId,
     required_terms: Vec<Term>,
@@ -153,7 +153,7 @@ impl IndexQuery {
         let has_term = |term: &Term| entry.terms.binary_search(term).is_ok();
         let has_any = |terms: &[Term]| terms.is_empty() || terms.iter().any(has_term);
         (self.from..self.before).contains(&entry.position)
-            && self.all_terms().iter().all(has_term)
+            && self.required_terms.iter().all(has_term)
             && has_any(&self.reader_terms)
             && has_any(&self.person_terms)
     }

@@ -4,12 +4,14 @@
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_core::visitor_ids::address_key;
+use serde::{Deserialize, Serialize};
 
 const KIND_SHIFT: u32 = 58;
 
 /// A hash of a site and a value. The highest bits contain the kind, so that a visitor cannot write
 /// a word that counts as a fact. It is never negative.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Serialize, Deserialize, schemars::JsonSchema)]
 pub struct Term(pub i64);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -70,7 +72,12 @@ impl Term {
         )
     }
 
-    /// Whether the term stays true whatever happens to the conversation later.
+    /// Words sort before all other terms.
+    pub(super) fn is_word(self) -> bool {
+        self.0 >> KIND_SHIFT <= TermKind::Word as i64
+    }
+
+    /// Whether the term stays true whatever happens to the conversation later. These sort first.
     pub(super) fn is_permanent(self) -> bool {
         self.0 >> KIND_SHIFT <= TermKind::Agent as i64
     }

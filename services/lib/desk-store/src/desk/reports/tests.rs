@@ -49,7 +49,7 @@ fn generate_shares(head: u32) -> Vec<ReportShare> {
             });
         }
 
-        let cells = counter.into_shares(&SiteConfig::default()).remove(&began_at).unwrap().cells;
+        let cells = counter.list_shares(&SiteConfig::default()).remove(&began_at).unwrap().cells;
         ReportShare { site: site_id("one"), conversation, head: Seq::new(head), began_at, cells }
     };
     (1..=1_250).map(share).collect()

@@ -178,7 +178,7 @@ fn real_result_matches_statistics() {
     let (real, _) = compare_with_replay(&records, 0);
     let mut table = StatisticsTable::new(vec![]);
     let site = Default::default();
-    for (at, share) in records.iter().flat_map(|record| count_record(record).into_shares(&site)) {
+    for (at, share) in records.iter().flat_map(|record| count_record(record).list_shares(&site)) {
         table.add_cells(at, &share.cells).unwrap();
     }
 

@@ -88,10 +88,15 @@ impl FigureCounter {
         self.ledger.set_open_request(arrival.zip(self.record.current_queue()), assignee);
     }
 
+    /// In the present request.
+    pub fn has_first_response(&self) -> bool {
+        self.progress.has_first_response
+    }
+
     /// The cells of each share, by its beginning. They have digests of tags, and no
     /// personal data. `site` gives the opening hours and the weights of queues.
-    pub fn into_shares(self, site: &SiteConfig) -> BTreeMap<Timestamp, CountedShare> {
-        let record = self.record.into_record();
+    pub fn list_shares(&self, site: &SiteConfig) -> BTreeMap<Timestamp, CountedShare> {
+        let record = self.record.clone().into_record();
         let mut key = Vec::new();
         write_key_part(&mut key, Dimension::Language, record.language.as_bytes());
         write_key_part(&mut key, Dimension::Channel, record.channel.as_bytes());

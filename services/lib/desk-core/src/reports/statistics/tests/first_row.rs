@@ -21,7 +21,7 @@ fn tagged_at(secs: u64, tags: &[&str]) -> TimedEvent {
 fn count_shares(events: &[Event]) -> BTreeMap<frontdesk_core::time::Timestamp, CountedShare> {
     let mut counter = FigureCounter::new(events[0].conversation);
     events.iter().for_each(|event| counter.apply_event(event));
-    counter.into_shares(&SiteConfig::default())
+    counter.list_shares(&SiteConfig::default())
 }
 
 #[test]

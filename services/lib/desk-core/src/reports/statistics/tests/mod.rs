@@ -169,7 +169,7 @@ fn rows_in_zone(
     for events in chats {
         let mut counter = FigureCounter::new(events[0].conversation);
         events.iter().for_each(|event| counter.apply_event(event));
-        for (at, share) in counter.into_shares(&site) {
+        for (at, share) in counter.list_shares(&site) {
             table.add_cells(at, &share.cells).unwrap();
         }
     }
