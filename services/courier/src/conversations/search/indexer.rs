@@ -5,11 +5,12 @@
 //! them, until the chat ends or some minutes have passed. A change of its facts, such as its state or
 //! its agent, is written at once. A stored entry can therefore lack words, but never matches wrongly.
 
+use super::unsaved_entries::UnsavedEntries;
 use crate::CourierContext;
 use crate::cursors::positions::HeldWorkKind;
 use crate::follow::{
-    BatchOutcome, CallGroup, EventBatch, KeptValues, Pace, Subscriber, SubscriberProfile,
-    SubscriberStart, WorkPlace, list_conversations_behind,
+    BatchOutcome, CallGroup, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+    WorkPlace, list_conversations_behind,
 };
 use frontdesk_conversation::EventBody;
 use frontdesk_conversation::access::SystemRight;
@@ -56,14 +57,11 @@ pub(super) struct SearchIndexer {
     complete_sites: Mutex<BTreeMap<SiteId, Instant>>,
     /// The time and the edition of the last check before a write.
     checked_for_write: Mutex<Option<(Instant, u32)>>,
-    unsaved_entries: Arc<KeptValues<IndexEntry>>,
+    unsaved_entries: Arc<UnsavedEntries>,
 }
 
 impl SearchIndexer {
-    pub(super) fn new(
-        context: &CourierContext,
-        unsaved_entries: Arc<KeptValues<IndexEntry>>,
-    ) -> Self {
+    pub(super) fn new(context: &CourierContext, unsaved_entries: Arc<UnsavedEntries>) -> Self {
         Self {
             context: context.clone(),
             group: CallGroup::new(),
@@ -215,7 +213,7 @@ impl SearchIndexer {
 
         if batch.has_unsaved_result() || entry.terms != *earlier {
             if batch.may_stay_unsaved && batch.is_running_chat() && entry.has_facts_of(&earlier) {
-                self.unsaved_entries.insert(site, summary.id, &entry);
+                self.unsaved_entries.insert(site, &entry);
                 return Ok(BatchOutcome::unsaved(batch, entry, bytes));
             }
 

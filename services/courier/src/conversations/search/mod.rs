@@ -4,16 +4,15 @@
 
 mod hits;
 mod indexer;
+mod unsaved_entries;
 
 use crate::CourierContext;
-use crate::follow::{CourierJob, KeptValues, Subscriber};
+use crate::follow::{CourierJob, Subscriber};
 use crate::reports::statistics::ReportJob;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::principal::Principal;
-use frontdesk_desk_core::conversations::search::{
-    IndexEntry, IndexMatch, IndexQuery, SearchFilter,
-};
+use frontdesk_desk_core::conversations::search::{IndexMatch, IndexQuery, SearchFilter};
 use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_desk_rpc::search::{Search, SearchPageRequest};
 use frontdesk_macros::async_impl;
@@ -21,8 +20,8 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, is_format_active};
 use hits::HitReader;
 use indexer::SearchIndexer;
-use std::cmp::Reverse;
 use std::sync::Arc;
+use unsaved_entries::UnsavedEntries;
 
 /// Two conversations of a site almost never have the same reference.
 const MAX_REFERENCE_MATCHES: u32 = 4;
@@ -32,13 +31,13 @@ const MAX_ADDRESS_CANDIDATES: u32 = 5_000;
 pub(crate) struct SearchService {
     context: CourierContext,
     indexer: SearchIndexer,
-    unsaved_entries: Arc<KeptValues<IndexEntry>>,
+    unsaved_entries: Arc<UnsavedEntries>,
     reports: Arc<ReportJob>,
 }
 
 impl SearchService {
     pub(crate) fn new(context: &CourierContext, reports: Arc<ReportJob>) -> Self {
-        let unsaved_entries = Arc::new(KeptValues::new());
+        let unsaved_entries = Arc::new(UnsavedEntries::new());
         let indexer = SearchIndexer::new(context, unsaved_entries.clone());
         Self { context: context.clone(), indexer, unsaved_entries, reports }
     }
@@ -116,20 +115,7 @@ impl Search for SearchService {
         queries: Vec<IndexQuery>,
         limit: u32,
     ) -> Result<Vec<IndexMatch>, ApiError> {
-        let Some(first) = queries.first() else { return Ok(Vec::new()) };
-        let mut matches = Vec::new();
-        for entry in self.unsaved_entries.list_of_site(&first.site) {
-            if queries.iter().any(|query| query.matches_entry(&entry)) {
-                matches.push(IndexMatch {
-                    conversation: entry.conversation,
-                    position: entry.position,
-                });
-            }
-        }
-
-        matches.sort_by_key(|found| Reverse(found.position));
-        matches.truncate(limit as usize);
-        Ok(matches)
+        Ok(self.unsaved_entries.find_matches(&queries, limit))
     }
 
     async fn save_report_figures(&self, site: &SiteId) -> Result<Vec<u32>, ApiError> {

@@ -84,7 +84,7 @@ impl ShareWriter {
         // The page Live shows the first responses, and asks no courier.
         let may_wait = batch.is_running_chat() && has_only_messages && !has_first_response;
         if batch.may_stay_unsaved && may_wait {
-            self.unsaved.insert(&batch.site.id, batch.summary.id, &shared);
+            self.unsaved.insert(&batch.site.id, batch.summary.id, &shared, ());
             return Ok(BatchOutcome::unsaved(batch, shared, bytes));
         }
 
@@ -173,7 +173,7 @@ impl ReportJob {
     /// Returns the number of saved conversations. A call may write one of them at the same time,
     /// which is safe, because a share never replaces a newer one.
     pub(crate) async fn save_unsaved_figures(&self, site: &SiteId) -> Result<u32, ApiError> {
-        let mut unsaved = self.unsaved.list_of_site(site);
+        let mut unsaved = self.unsaved.list_of_site(site, |()| true);
         unsaved.retain(|counted| counted.lock().has_unsaved_events());
         unsaved.truncate(MAX_SAVES_FOR_REPORT);
 
