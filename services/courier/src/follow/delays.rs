@@ -60,7 +60,7 @@ impl EventDelays {
         SHORT_DELAY.min(self.plain_message_delay)
     }
 
-    /// A subscriber that leaves a result unsaved is called again after this time.
+    /// So long after an event has arrived, its subscriber is called to save the result.
     pub(super) fn longest_unsaved_time(&self) -> Millis {
         Millis::new(self.plain_message_delay.get() * UNSAVED_DELAY_FACTOR).min(LONGEST_DELAY)
     }

@@ -36,13 +36,15 @@ pub(super) struct HeldEvents {
     /// The log has all of them after this checkpoint.
     pub(super) after: Arc<LogCheckpoint>,
     pub(super) due_at: Timestamp,
+    /// From then on, a call must save its result.
+    pub(super) save_at: Timestamp,
 }
 
 impl HeldEvents {
     pub(super) fn merge(earlier: Option<Self>, later: Option<Self>) -> Option<Self> {
         match (earlier, later) {
             (Some(earlier), Some(later)) => {
-                Some(Self { after: earlier.after, due_at: earlier.due_at.min(later.due_at) })
+                Some(Self { due_at: earlier.due_at.min(later.due_at), ..earlier })
             }
             (earlier, later) => earlier.or(later),
         }
@@ -74,6 +76,10 @@ impl HeldWork {
     /// `None` if nothing is held.
     pub(super) fn due_at(&self) -> Option<Timestamp> {
         self.stages().map(|stage| stage.due_at).min()
+    }
+
+    pub(super) fn must_be_saved(&self, now: Timestamp) -> bool {
+        self.stages().any(|stage| stage.save_at <= now)
     }
 
     pub(super) fn saved_until(&self) -> Option<&Arc<LogCheckpoint>> {

@@ -67,19 +67,20 @@ impl OpenCursor {
     }
 
     /// `due_at` is `None` if the subscriber does not want the new events. They may be held if there
-    /// is a checkpoint before them.
+    /// is a checkpoint before them, and their result may then stay unsaved until `save_at`.
     pub(super) fn raise_head(
         &mut self,
         head: Seq,
         due_at: Option<Timestamp>,
         checkpoint: Option<&Arc<LogCheckpoint>>,
+        save_at: Timestamp,
         now: Timestamp,
     ) {
         self.cursor.head = head;
         if self.cursor.attempts == 0
             && let Some((due_at, after)) = due_at.zip(checkpoint)
         {
-            let new = HeldEvents { after: after.clone(), due_at };
+            let new = HeldEvents { after: after.clone(), due_at, save_at };
             self.held.waiting = HeldEvents::merge(self.held.waiting.take(), Some(new));
             return;
         }
@@ -130,10 +131,7 @@ impl OpenCursor {
 
     /// Whether the call that has just begun may leave its result unsaved.
     pub(super) fn may_stay_unsaved(&self, now: Timestamp) -> bool {
-        let is_in_time = |unsaved: &UnsavedEvents| now < unsaved.events.due_at;
-        !self.cursor.is_waiting()
-            && self.held.taken.is_some()
-            && self.held.unsaved.as_ref().is_none_or(is_in_time)
+        !self.cursor.is_waiting() && self.held.taken.is_some() && !self.held.must_be_saved(now)
     }
 
     /// The call has not run or was aborted, so its work stays due.
@@ -145,15 +143,9 @@ impl OpenCursor {
         self.held.waiting = HeldEvents::merge(self.held.taken.take(), self.held.waiting.take());
     }
 
-    /// A result that becomes unsaved now must be saved at `save_at`. Returns whether a due row may be
-    /// called again at once. Otherwise it waits for the table, so that a subscriber that is busy is not
-    /// called in a loop.
-    pub(super) fn finish_call(
-        &mut self,
-        result: CallResult,
-        save_at: Timestamp,
-        now: Timestamp,
-    ) -> bool {
+    /// Returns whether a due row may be called again at once. Otherwise it waits for the table, so
+    /// that a subscriber that is busy is not called in a loop.
+    pub(super) fn finish_call(&mut self, result: CallResult, now: Timestamp) -> bool {
         let CallResult { mut cursor, keeps_due_time, mut kept, .. } = result;
         self.is_running = false;
         self.is_changed = true;
@@ -182,7 +174,7 @@ impl OpenCursor {
             }
             kept = None;
         } else if kept.as_ref().is_some_and(|kept| kept.is_unsaved) {
-            let first = taken.map(|taken| HeldEvents { due_at: save_at, ..taken });
+            let first = taken.map(|taken| HeldEvents { due_at: taken.save_at, ..taken });
             let unsaved =
                 earlier_unsaved.or(first.map(|events| UnsavedEvents { saved_seq, events }));
             if unsaved.is_some() && !cursor.is_waiting() {

@@ -245,7 +245,8 @@ impl OpenCursors {
         self.live_chats += usize::from(is_live);
         self.live_chats -= usize::from(std::mem::replace(&mut conversation.is_live, is_live));
         let checkpoint = subscription.profile.pace.held_work_kind().and(self.checkpoint.as_ref());
-        open.raise_head(entry.head, due_at, checkpoint, now);
+        let save_at = now + self.delays.longest_unsaved_time();
+        open.raise_head(entry.head, due_at, checkpoint, save_at, now);
         if due_at == Some(now) && open.cursor.attempts == 0 {
             self.calls.schedule_held_work(open, now);
             self.calls.start_row_if_due(open, now);
@@ -313,7 +314,7 @@ impl OpenCursors {
         self.kept_bytes +=
             result.kept.as_ref().map_or(0, |k| k.bytes.saturating_sub(earlier_bytes));
 
-        let may_go_on = open.finish_call(result, now + self.delays.longest_unsaved_time(), now);
+        let may_go_on = open.finish_call(result, now);
         self.calls.schedule_held_work(open, now);
         if may_go_on {
             self.calls.start_row_if_due(open, now);

@@ -101,6 +101,20 @@ async fn crash_loses_no_held_work_and_repeats_nothing_for_a_webhook() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn wait_for_the_first_call_does_not_put_off_the_saving() {
+    let (saved, recorder) = (Arc::default(), Recorder::with_pace(Pace::WhenQuiet));
+    gather_events(&recorder, &saved);
+    let test = Fixture::new(&[&recorder]).await;
+    let follower = test.start_follower().await;
+    let start = test.push(&follower, test.start_chat()).await;
+
+    test.let_seconds_pass(UNSAVED_SECS - 2).await;
+    assert!(recorder.has_reached(&start) && saved.lock().is_empty());
+    test.let_seconds_pass(4).await;
+    assert_eq!(*saved.lock(), list_seqs(&start, &start));
+}
+
 #[derive(Debug, Clone, Copy)]
 enum Interruption {
     TimeRunsOut,
