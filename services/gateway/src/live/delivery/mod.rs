@@ -16,8 +16,8 @@
 //! only appends it to the event's frame.
 //!
 //! A lost last event of a conversation leaves no gap that a reader could see. So each process
-//! numbers its batches to each gateway, and repeats its latest number every second (`numbering` in
-//! the bus). While the numbers are complete, the gateway checks nothing. After a gap,
+//! numbers its batches to each gateway, and repeats its latest number after a second of silence
+//! (`numbering` in the bus). While the numbers are complete, the gateway checks nothing. After a gap,
 //! `loss_recovery` compares the cursors with the heads, but only in the shards of that sender. It
 //! reads a thousand heads with one call, and pauses between its rounds, so an outage of Redis
 //! causes no stampede. If the sender has the role `routing`, the agents also get their offers and
