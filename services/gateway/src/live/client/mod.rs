@@ -3,6 +3,7 @@
 
 pub(crate) mod audit;
 pub(super) mod detaching;
+mod missing_chat;
 mod recorded_accesses;
 pub(super) mod stand_in;
 
@@ -23,6 +24,7 @@ use frontdesk_core::rejection;
 use frontdesk_presence_core::{AgentProfile, AgentView};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
+use missing_chat::MissingChat;
 use recorded_accesses::RecordedAccesses;
 use stand_in::AgentStandIn;
 use std::sync::{Arc, OnceLock};
@@ -36,6 +38,7 @@ pub(crate) struct ConnectedClient {
     pub(crate) requester: Requester,
     /// Conversations that this person has read, as recorded in the audit log.
     recorded_accesses: RecordedAccesses,
+    pub(super) missing_chat: MissingChat,
     /// Set for the poll of an agent.
     pub(crate) stand_in: OnceLock<Arc<AgentStandIn>>,
     /// The agent's profile from `desk`; `None` if presence must not know this connection.
@@ -65,6 +68,7 @@ impl ConnectedClient {
             reader,
             peer,
             recorded_accesses,
+            missing_chat: MissingChat::default(),
             stand_in: OnceLock::new(),
             agent_profile,
             basis,

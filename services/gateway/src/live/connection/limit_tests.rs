@@ -203,11 +203,7 @@ async fn start_while_messages_stay_late_is_taken_and_slows_down_offers() {
     tokio::join!(starting, report_late_messages(&fixture, is_reported));
 }
 
-#[tokio::test]
-async fn slow_routing_stops_new_chats_but_not_running_ones() {
-    let fixture = GatewayFixture::start().await;
-    let token = fixture.new_visitor_token();
-    let id = fixture.connect(token.clone()).await.start_conversation().await;
+async fn use_up_room_for_starts(fixture: &GatewayFixture) {
     let overload = &fixture.gateway.shared.overload;
     let site = "demo".parse().unwrap();
     while overload.check_capacity(&site, ArrivalStep::Start).is_ok() {
@@ -215,6 +211,42 @@ async fn slow_routing_stops_new_chats_but_not_running_ones() {
         (0..100).for_each(|_| overload.count_start(&site));
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
+    (0..100).for_each(|_| overload.count_start(&site));
+}
+
+#[tokio::test]
+async fn retries_of_a_waiting_visitor_call_no_other_role() {
+    let fixture = GatewayFixture::start().await;
+
+    // A free start may come up between two retries.
+    for _ in 0..10 {
+        let mut client = fixture.connect(fixture.new_visitor_token()).await;
+        let conversation_id = uuid::Uuid::now_v7().to_string();
+        let start = v1::StartConversation { conversation_id, ..Default::default() };
+        let earlier_lookups = fixture.calls.count("read_conversation_summary");
+        let mut rejections = 0;
+        for _ in 0..3 {
+            use_up_room_for_starts(&fixture).await;
+            let answer = client.send_and_wait(Request::Start(start.clone())).await;
+            rejections += u32::from(matches!(answer, Frame::Error(e) if e.reason == "overloaded"));
+        }
+
+        if rejections == 3 {
+            let lookups = fixture.calls.count("read_conversation_summary") - earlier_lookups;
+            return assert_eq!(lookups, 1);
+        }
+    }
+    panic!("nobody was turned away three times");
+}
+
+#[tokio::test]
+async fn slow_routing_stops_new_chats_but_not_running_ones() {
+    let fixture = GatewayFixture::start().await;
+    let token = fixture.new_visitor_token();
+    let id = fixture.connect(token.clone()).await.start_conversation().await;
+    let overload = &fixture.gateway.shared.overload;
+    let site = "demo".parse().unwrap();
+    use_up_room_for_starts(&fixture).await;
 
     let mut client = fixture.connect(token).await;
     let sent = client.send_and_wait(send_message_request(&id, "m1", "x")).await;

@@ -3,12 +3,13 @@
 use super::conversation_editor::ConversationEditor;
 use super::conversation_opening::submit_reopening_command;
 use super::conversation_start::{self, NewConversation};
-use super::execution::{RequestExecution, RequestResult};
+use super::execution::{RequestAnswer, RequestExecution, RequestResult};
 use super::keyed_start::start_or_find_by_key;
 use super::submission::{submit_command_envelope, submit_for_done};
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::client::ConnectedClient;
 use frontdesk_conversation::{Command, CommandEnvelope, ContactDetails, ConversationPhase};
+use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::start_throttle::ArrivalStep;
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_core::access::audit::AuditAction;
@@ -32,23 +33,37 @@ pub(super) fn start_conversation(
     if let Err(rejection) =
         client.shared.overload.check_capacity(&client.principal().site, ArrivalStep::Start)
     {
-        // The chat may run already, if the answer to an earlier start was lost.
-        let client = client.clone();
-        let id = new_conversation.id;
-        return Ok(RequestExecution::ordered(async move {
-            client.load_conversation_summary(id).await.map_err(|_| rejection)?;
-            super::common::ensure_following_and_return_state(&client, id).await
-        }));
+        let answer = follow_if_running(client.clone(), new_conversation.id, rejection);
+        return Ok(RequestExecution::ordered(answer));
     }
 
     conversation_start::count_start(client)?;
     let client = client.clone();
     Ok(RequestExecution::ordered(async move {
+        client.missing_chat.forget();
         let id = new_conversation.id;
         let warnings =
             Box::pin(conversation_start::submit_start(&client, new_conversation)).await?;
         conversation_start::follow_started_conversation(&client, id, warnings).await
     }))
+}
+
+/// Answers a start that finds no room. Its chat may run already, if an earlier answer was lost.
+async fn follow_if_running(
+    client: Arc<ConnectedClient>,
+    id: ConversationId,
+    rejection: ApiError,
+) -> RequestAnswer {
+    if client.missing_chat.was_missing_lately(id) {
+        return Err(rejection);
+    }
+    if let Err(error) = client.load_conversation_summary(id).await {
+        if matches!(error, ApiError::NotFound(_)) {
+            client.missing_chat.remember(id);
+        }
+        return Err(rejection);
+    }
+    super::common::ensure_following_and_return_state(&client, id).await
 }
 
 pub(super) fn rate_conversation(
