@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Twelve nodes then use about half of two cores.
-const SPREAD_CHATS_PER_NODE: f64 = 4.0;
+/// Twelve nodes then leave some of two cores to the databases and the load generator.
+const SPREAD_CHATS_PER_NODE: f64 = 3.0;
 const SPREAD_PATIENCE: Duration = Duration::from_secs(300);
 /// With less, the machines compete with each other and with the databases for the host's cores.
 const MIN_IDLE_SHARE: f64 = 0.1;
