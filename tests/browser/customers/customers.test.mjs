@@ -129,6 +129,13 @@ test("an administrator exports the data without the note, and erases the custome
   await page.getByText("1 conversation and 0 files").waitFor();
   await page.getByRole("switch", { name: "A. L." }).check();
   await page.getByText("2 conversations and 0 files").waitFor();
+  // The push that announces an erasure can arrive before the answer.
+  const answerLate = async (route) => {
+    const response = await route.fetch();
+    await agent.page.getByText("Customer not found").waitFor();
+    await route.fulfill({ response });
+  };
+  await page.route(/:erase$/, answerLate, { times: 1 });
   await click(page, "Erase for good");
   await page.getByText("No customers yet").waitFor();
   assert.deepEqual(sam.problems, []);

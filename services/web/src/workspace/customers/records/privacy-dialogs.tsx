@@ -112,6 +112,11 @@ export function EraseDialog({ customer, close }: CustomerDialogProps) {
     );
     store.showToast(t("erased"));
   };
+  const submit = () => {
+    const erasing = erase();
+    store.erasures.ownErasure = erasing;
+    return erasing;
+  };
   const counts = trial.data && {
     conversations: t("conversationCount", { count: trial.data.conversationCount ?? 0 }),
     files: t("fileCount", { count: trial.data.attachmentCount ?? 0 }),
@@ -122,7 +127,7 @@ export function EraseDialog({ customer, close }: CustomerDialogProps) {
       submitLabel={t("erase")}
       danger
       canSubmit={Boolean(counts)}
-      submit={erase}
+      submit={submit}
       describeError={customerErrorText}
       close={close}
     >

@@ -16,6 +16,8 @@ export class ErasureWatch {
   readonly #listeners = new Set<() => unknown>();
   /** Changes with each erasure. Undefined until the server has sent it. */
   revision: number | undefined;
+  /** The push may overtake its answer, with which the page leaves what it has erased. */
+  ownErasure: Promise<unknown> | undefined;
 
   constructor(store: StaffStore) {
     this.#store = store;
@@ -36,6 +38,7 @@ export class ErasureWatch {
   }
 
   readonly #reloadShownData = pacedTask(async () => {
+    await Promise.allSettled([this.ownErasure]);
     await new Promise((resolve) => setTimeout(resolve, spreadOverTeamMs(this.#store)));
     customerCache.forgetUnshown();
     for (const listener of this.#listeners) listener();
