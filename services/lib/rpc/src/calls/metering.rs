@@ -130,7 +130,17 @@ pub(super) fn apart_from_caller<F: Future>(answering: F) -> impl Future<Output =
 
 pub fn finish_timer<T>(timer: Option<OperationTimer>, answer: &Result<T, ApiError>) {
     if let Some(timer) = timer {
-        timer.finish(outcome_of_answer(answer));
+        timer.finish(outcome_of_call(answer, frontdesk_telemetry::is_in_start_period()));
+    }
+}
+
+/// Processes start in any order, so an early call may give up on a role although nothing is broken.
+fn outcome_of_call<T>(answer: &Result<T, ApiError>, is_starting: bool) -> OperationOutcome {
+    match answer {
+        Err(ApiError::Unavailable { .. } | ApiError::OwnedByOtherNode) if is_starting => {
+            OperationOutcome::Cancelled
+        }
+        _ => outcome_of_answer(answer),
     }
 }
 
@@ -194,5 +204,15 @@ mod tests {
             r#"send_beat",network="yes",cause="demand",outcome="failed""#,
         ];
         assert_eq!(Vec::from_iter(series), expected);
+    }
+
+    #[test]
+    fn absent_role_counts_as_a_failure_only_after_the_start() {
+        let absent = Err::<(), _>(ApiError::unavailable("no desk process is running"));
+        let broken = Err::<(), _>(ApiError::Internal("cannot decode the answer".into()));
+
+        assert_eq!(outcome_of_call(&absent, true), OperationOutcome::Cancelled);
+        assert_eq!(outcome_of_call(&absent, false), OperationOutcome::Failed);
+        assert_eq!(outcome_of_call(&broken, true), OperationOutcome::Failed);
     }
 }
