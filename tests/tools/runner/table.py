@@ -3,7 +3,7 @@
 import tomllib
 from dataclasses import dataclass, field
 from enum import StrEnum
-from pathlib import Path, PurePosixPath
+from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[3]
 # `make verify` runs the first, and only `all` includes the second.
@@ -59,7 +59,8 @@ class Suite:
 
 def is_inside(path, folder):
     """A Rust module counts as a folder, so `a/b.rs` is inside `a/b`."""
-    return PurePosixPath(path.removesuffix(".rs")).is_relative_to(folder.removesuffix(".rs"))
+    # Each test file is compared with each suite, for which `pathlib` is too slow.
+    return f"{path.removesuffix('.rs')}/".startswith(f"{folder.removesuffix('.rs').rstrip('/')}/")
 
 
 class Table:
