@@ -12,13 +12,13 @@ use crate::mailboxes::{MailboxRequest as _, PostError, ShardMailboxes};
 use crate::metrics::SessionsMetrics;
 use crate::open_conversation_limit::OpenConversationLimit;
 use crate::settings::SessionsSettings;
-use crate::shard::{RemovedGateways, Shard, ShardDeps};
+use crate::shard::{RemovedGateways, Shard, ShardDeps, publish_remaining_receipts};
 use crate::shard_epochs::ShardEpochs;
 use crate::shard_requests::ShardRequest;
 use crate::shard_statistics::{ShardStatistics, ShardView, SlowCommit};
 use crate::site_rules::{SiteRulesReader, SiteRulesSender, refresh_site_rules};
 use async_trait::async_trait;
-use frontdesk_bus::Bus;
+use frontdesk_bus::{Bus, GatheringBus};
 use frontdesk_conversation::ConversationSummary;
 use frontdesk_conversation::access::ReadAuthority;
 use frontdesk_conversation_rpc::api::courier::Courier;
@@ -94,8 +94,7 @@ impl SessionsService {
             let shard_deps = ShardDeps {
                 settings: Arc::new(settings),
                 journal: deps.journal.clone(),
-                bus: deps.bus,
-                read_receipts: Arc::default(),
+                bus: Arc::new(GatheringBus::new(deps.bus)),
                 inbox_watchers: Arc::default(),
                 clock: deps.clock,
                 notifier,
@@ -110,8 +109,7 @@ impl SessionsService {
             };
 
             let endless_tasks = Supervisor::new();
-            let receipts = shard_deps.read_receipts.clone();
-            let publishing = receipts.publish_remaining_receipts(shard_deps.bus.clone());
+            let publishing = publish_remaining_receipts(shard_deps.bus.clone());
             endless_tasks.spawn_vital("sessions.read_receipts", publishing);
 
             let service = Self {

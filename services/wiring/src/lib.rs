@@ -3,6 +3,7 @@
 
 mod database_ownership;
 mod departed_gateways;
+mod list_deliveries;
 mod number_repeats;
 mod observer_relay;
 mod one_process;

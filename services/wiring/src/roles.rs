@@ -10,7 +10,6 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;
 use frontdesk_courier::{
     COURIER_SCHEMAS, COURIER_TABLES, CourierDeps, CourierSettings, CourierStartError,
-    PublishToGatewaysFn,
 };
 use frontdesk_desk::{ConnectedDesk, DESK_SCHEMAS, DeskDeps, StandaloneDesk};
 use frontdesk_desk_rpc::assistant::{AbsentAssistant, Assistant};
@@ -196,7 +195,7 @@ impl Wiring {
             visitor_data: self.peers.visitor_data(),
             assistant: self.peers.assistant(),
             all_couriers,
-            publish_to_gateways: self.publisher_to_all_gateways(),
+            publish_to_gateways: self.publish_list_rows.clone(),
             store,
             files,
             clock: self.clock.clone(),
@@ -213,25 +212,6 @@ impl Wiring {
         self.serve(|services| serve_courier(services, courier.calls()));
         self.on_stop(courier.stop());
         Ok(())
-    }
-
-    /// A gateway notices a batch that the bus rejects, so the outcomes are of no use here.
-    fn publisher_to_all_gateways(&self) -> PublishToGatewaysFn {
-        let bus = self.bus.clone();
-        let Some(cluster) = &self.peers.cluster else {
-            let own_gateway = self.node.clone();
-            return Arc::new(move |batch| {
-                bus.publish_to_gateway(&own_gateway, batch);
-            });
-        };
-
-        let views = cluster.watch_cluster_view();
-        Arc::new(move |batch| {
-            let view = views.borrow().clone();
-            for gateway in view.nodes_with_role(NodeRole::Gateway) {
-                bus.publish_to_gateway(&gateway.id, batch.clone());
-            }
-        })
     }
 
     /// For `Gateway::start`. The caller owns the gateway, because it decides when clients may come

@@ -1,11 +1,15 @@
 //! The roles of one process, from joining the cluster to the stop.
 
+use crate::list_deliveries::{publish_remaining_rows, publisher_to_all_gateways};
 use crate::number_repeats::number_repeat_job;
 use crate::observer_relay::ObserverRelay;
 use crate::peers::Peers;
 use crate::reachability::{ClusterCheck, confirm_while_running};
-use frontdesk_bus::{Bus, FallbackBus, LocalBus, NumberedBus, OwnGatewayBus, SendDirectlyFn};
+use frontdesk_bus::{
+    Bus, FallbackBus, GatheringBus, LocalBus, NumberedBus, OwnGatewayBus, SendDirectlyFn,
+};
 use frontdesk_core::ids::NodeId;
+use frontdesk_courier::PublishToGatewaysFn;
 use frontdesk_desk_rpc::change_polling::poll_change_log;
 use frontdesk_gateway::PUBLISHER_ROLES;
 use frontdesk_presence::PresenceService;
@@ -33,6 +37,7 @@ pub struct Wiring {
     pub(crate) clock: Arc<dyn Clock>,
     reachability: ReachabilityWatch,
     pub(crate) bus: Arc<dyn Bus>,
+    pub(crate) publish_list_rows: PublishToGatewaysFn,
     pub(crate) relay: Arc<ObserverRelay>,
     /// The roles whose shards the presence group places.
     pub(crate) shard_hosts: Vec<(NodeRole, Arc<dyn ShardHost>)>,
@@ -52,12 +57,17 @@ impl Wiring {
         clock: Arc<dyn Clock>,
         reachability: ReachabilityWatch,
     ) -> Self {
+        let bus = Arc::new(LocalBus::new());
+        let (own_bus, own_gateway) = (bus.clone(), node.clone());
         Self {
             peers: Peers::default(),
             node,
             clock: reachability.attach_to(clock),
             reachability,
-            bus: Arc::new(LocalBus::new()),
+            bus,
+            publish_list_rows: Arc::new(move |batch| {
+                own_bus.publish_to_gateway(&own_gateway, batch);
+            }),
             relay: Arc::default(),
             shard_hosts: Vec::new(),
             tasks: Supervisor::new(),
@@ -112,7 +122,19 @@ impl Wiring {
             self.tasks.spawn_job(number_repeat_job(numbered.clone(), cluster));
         }
         self.bus = numbered;
+        if cluster.has_role(NodeRole::Courier) {
+            self.gather_list_rows(cluster);
+        }
         bus
+    }
+
+    fn gather_list_rows(&mut self, cluster: &ClusterClient) {
+        let bus = Arc::new(GatheringBus::new(self.bus.clone()));
+        self.bus = bus.clone();
+        self.publish_list_rows = publisher_to_all_gateways(bus.clone(), cluster);
+        self.tasks.spawn_restarting("bus.list_rows", with_clone(&bus, publish_remaining_rows));
+        // The courier starts later and so stops earlier, but after that task.
+        self.on_stop(async move { bus.publish_waiting_batches() });
     }
 
     /// Serves a voter of the presence group beside the other roles. The caller shuts it down once

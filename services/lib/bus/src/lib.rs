@@ -9,6 +9,7 @@
 mod batch_counter;
 pub mod conformance;
 mod fallback;
+mod gathering;
 mod local_bus;
 mod numbering;
 mod own_gateway;
@@ -24,6 +25,7 @@ pub use redis_bus::{
 };
 
 pub use fallback::{FallbackBus, SendDirectlyFn};
+pub use gathering::GatheringBus;
 pub use local_bus::LocalBus;
 pub use numbering::{NUMBER_REPEAT_INTERVAL, NumberedBus};
 pub use own_gateway::OwnGatewayBus;

@@ -1,6 +1,5 @@
 //! What all shards of a process share.
 
-use super::read_receipts::WaitingReceipts;
 use crate::bug_reports::BugReports;
 use crate::change_notifier::ChangeNotifier;
 use crate::courier_notifier::CourierNotifier;
@@ -10,7 +9,7 @@ use crate::load_turns::LoadTurns;
 use crate::metrics::SessionsMetrics;
 use crate::settings::SessionsSettings;
 use crate::site_rules::SiteRulesReader;
-use frontdesk_bus::Bus;
+use frontdesk_bus::GatheringBus;
 use frontdesk_core::ids::NodeId;
 use frontdesk_runtime::clock::Clock;
 use frontdesk_store::journal::Journal;
@@ -27,8 +26,7 @@ pub(crate) struct RemovedGateways(pub(crate) Arc<BTreeSet<NodeId>>);
 pub(crate) struct ShardDeps {
     pub(crate) settings: Arc<SessionsSettings>,
     pub(crate) journal: Arc<dyn Journal>,
-    pub(crate) bus: Arc<dyn Bus>,
-    pub(crate) read_receipts: Arc<WaitingReceipts>,
+    pub(crate) bus: Arc<GatheringBus>,
     pub(crate) inbox_watchers: Arc<InboxWatchers>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) notifier: ChangeNotifier,

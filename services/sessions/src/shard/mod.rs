@@ -37,6 +37,7 @@ mod visitor_presence;
 
 pub(crate) use deps::{RemovedGateways, ShardDeps};
 pub(crate) use load::{decode_record, encode_snapshot, payload_for_readers, replay_conversation};
+pub(crate) use read_receipts::publish_remaining_receipts;
 pub(crate) use shard_state::Shard;
 
 use crate::shard_requests::ShardRequest;

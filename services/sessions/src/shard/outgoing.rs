@@ -16,7 +16,8 @@ use frontdesk_conversation_rpc::api::courier::{PushedCommit, PushedEvent};
 use frontdesk_core::ids::{ConversationId, NodeId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::internal::Delivery;
+use frontdesk_proto::internal::{Delivery, DeliveryBatch};
+use prost::Message as _;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -78,8 +79,10 @@ impl Shard {
     ) {
         let Some(gateways) = self.attached_gateways.get(&id) else { return };
         let receipt = Delivery { kind: Some(build_hint(id, false, Some(reader), encoded_frame)) };
+        // Without a time, the gateway does not measure how long the batch has travelled.
+        let batch = DeliveryBatch { deliveries: vec![receipt], published_at_ms: 0 }.encode_to_vec();
         for gateway in gateways.gateways_for_hint(false, Some(reader)) {
-            self.deps.read_receipts.queue_receipt(gateway, receipt.clone());
+            self.deps.bus.publish_with_next_batch(gateway, &batch);
         }
     }
 

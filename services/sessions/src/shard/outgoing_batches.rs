@@ -3,7 +3,7 @@
 use super::attached_gateways::AttachedGateways;
 use super::deps::ShardDeps;
 use bytes::{BufMut as _, Bytes, BytesMut};
-use frontdesk_bus::PublishOutcome;
+use frontdesk_bus::{Bus as _, PublishOutcome};
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
@@ -72,8 +72,7 @@ impl OutgoingBatches {
     pub(super) fn publish_batches(&mut self, deps: &ShardDeps) {
         for (gateway, batch) in self.batches.iter_mut().filter(|(_, batch)| !batch.is_empty()) {
             let published_at_ms = deps.clock.now().as_millis();
-            let deliveries = deps.read_receipts.take_receipts(gateway);
-            DeliveryBatch { deliveries, published_at_ms }
+            DeliveryBatch { deliveries: Vec::new(), published_at_ms }
                 .encode(batch)
                 .expect("a growing buffer always has enough space");
             if deps.bus.publish_to_gateway(gateway, batch.split().freeze())

@@ -33,7 +33,8 @@ const SUBSCRIBER_NAME: &str = "inbox";
 /// They share one commit, so a rebuild writes at most about 1,000 rows a second.
 const CONVERSATIONS_AT_ONCE: usize = 256;
 /// A busy site commits its lists only this often. A change that follows another one of its chat may
-/// wait twice as long, and then 400 ms for a gateway's round. The sum must stay below a second.
+/// wait twice as long, then 80 ms for the bus and 400 ms for a gateway's round. The sum must stay
+/// below a second.
 const WRITE_INTERVAL: Duration = Duration::from_millis(250);
 pub(crate) struct InboxJob(pub(crate) CourierContext);
 

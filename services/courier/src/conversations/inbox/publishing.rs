@@ -1,8 +1,8 @@
 //! Commits rows of the lists, and sends them to the gateways, whose `live/lists` explains how they
 //! notice a lost or late one.
 //!
-//! Every gateway gets the rows of every site, and drops those that nobody watches there. This costs
-//! one publish for each commit and gateway, but no courier needs to know who watches.
+//! Every gateway gets the rows of every site, and drops those that nobody watches there. So no
+//! courier needs to know who watches. On a busy node the rows travel with other deliveries.
 
 use crate::CourierContext;
 use frontdesk_conversation::commit_log::LogEntry;
