@@ -79,7 +79,7 @@ impl ConversationOwner for SessionsService {
         &self,
         request: GatewayAttachRequest,
     ) -> Result<GatewayAttachReply, ApiError> {
-        self.attach_with_checked_cursor(request).await
+        self.attach_and_read_first_page(request).await
     }
 
     async fn detach_gateway(&self, gateway: &NodeId, conversation: ConversationId) {

@@ -17,6 +17,15 @@ use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::journal::{Record, RecordPageQuery};
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// After a turn of the assistant, the agent joins at about the tenth event.
+const MAX_FIRST_PAGE_EVENTS: u32 = 16;
+/// The page shares its stream with the answers to all commands, which must not wait behind it.
+const MAX_FIRST_PAGE_BYTES: usize = 8 * 1024;
+/// A slow journal must not make an attach fail.
+const FIRST_PAGE_PATIENCE: Duration = Duration::from_millis(250);
 
 impl SessionsService {
     pub(crate) async fn read_checked_event_page(
@@ -80,8 +89,28 @@ impl SessionsService {
         Ok(EventPage { events, has_more: page.has_more, pushed_state })
     }
 
+    pub(crate) async fn attach_and_read_first_page(
+        &self,
+        request: GatewayAttachRequest,
+    ) -> Result<GatewayAttachReply, ApiError> {
+        let query = request.wants_first_page.then(|| {
+            let (id, reader) = (request.conversation, &request.principal);
+            EventPageQuery::forwards(id, reader, Seq::ZERO, MAX_FIRST_PAGE_EVENTS)
+        });
+        let mut reply = self.attach_with_checked_cursor(request).await?;
+
+        if let Some(query) = query
+            && reply.visible_head.get() <= MAX_FIRST_PAGE_EVENTS
+        {
+            // Without the page the gateway asks for it, and then learns what is wrong.
+            let page = timeout(FIRST_PAGE_PATIENCE, self.read_checked_event_page(query)).await;
+            reply.first_page = page.ok().and_then(Result::ok).filter(is_small_page);
+        }
+        Ok(reply)
+    }
+
     /// Attaches a gateway, also if the reader's cursor is in the journal but not yet in memory.
-    pub(crate) async fn attach_with_checked_cursor(
+    async fn attach_with_checked_cursor(
         &self,
         request: GatewayAttachRequest,
     ) -> Result<GatewayAttachReply, ApiError> {
@@ -112,6 +141,11 @@ impl SessionsService {
         }
         Err(ApiError::InvalidArgument("the cursor is beyond the last event".into()))
     }
+}
+
+fn is_small_page(page: &EventPage) -> bool {
+    let event_bytes: usize = page.events.iter().map(|event| event.encoded_event.len()).sum();
+    event_bytes + page.pushed_state.len() <= MAX_FIRST_PAGE_BYTES
 }
 
 fn record_to_page_event(record: Record, audience: Audience, hides_reports: bool) -> EventPageEntry {

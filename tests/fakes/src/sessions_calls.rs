@@ -124,7 +124,7 @@ impl ConversationOwner for FakeSessions {
             return Err(ApiError::InvalidArgument("the cursor is beyond the head".into()));
         }
         self.conversations.lock().get_mut(&id).unwrap().gateways.insert(request.gateway);
-        Ok(GatewayAttachReply { summary, audience, visible_head })
+        Ok(GatewayAttachReply { summary, audience, visible_head, first_page: None })
     }
 
     async fn detach_gateway(&self, gateway: &NodeId, id: ConversationId) {

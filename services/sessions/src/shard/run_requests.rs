@@ -393,7 +393,12 @@ fn build_gateway_attach_reply(
     if request.cursor > head {
         return Err(ApiError::InvalidArgument("the cursor is beyond the last event".into()));
     }
-    Ok(GatewayAttachReply { summary: conversation.summary(), audience, visible_head: head })
+    Ok(GatewayAttachReply {
+        summary: conversation.summary(),
+        audience,
+        visible_head: head,
+        first_page: None,
+    })
 }
 
 fn summary_for_reader(

@@ -124,6 +124,7 @@ impl SessionsFixture {
             principal: principal.clone(),
             gateway: gateway_id(),
             cursor,
+            wants_first_page: cursor == Seq::ZERO,
         };
         self.sessions.attach_gateway(request).await
     }

@@ -4,7 +4,9 @@ use crate::SessionsSettings;
 use crate::testing::*;
 use bytes::Bytes;
 use frontdesk_conversation::Command;
-use frontdesk_conversation_rpc::api::sessions::{ConversationOwner as _, HintReaders};
+use frontdesk_conversation_rpc::api::sessions::{
+    ConversationOwner as _, EventPageQuery, HintReaders,
+};
 use frontdesk_core::ids::{AgentId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::v1::ServerFrame;
@@ -91,6 +93,23 @@ async fn typing_and_read_hints_are_not_stored() {
     assert!(matches!(&frames[0], Frame::Typing(t) if t.typing));
     assert!(matches!(&frames[1], Frame::ReadReceipt(r) if r.seq == 4));
     assert_eq!(fixture.stored_event_count(id), 4);
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_short_conversation_brings_its_first_page_with_the_attach() {
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
+    for reader in [&visitor, &test_agent(7)] {
+        let query = EventPageQuery::forwards(id, reader, Seq::ZERO, 200);
+        let page = fixture.sessions.read_event_page(query).await.unwrap();
+        assert!(!page.events.is_empty());
+        assert_eq!(fixture.attach_reader(id, reader, 0).await.unwrap().first_page, Some(page));
+    }
+    assert_eq!(fixture.attach_reader(id, &test_agent(7), 1).await.unwrap().first_page, None);
+
+    for number in 0..16 {
+        fixture.send_message(id, &visitor, &format!("m{number}")).await;
+    }
+    assert_eq!(fixture.attach_reader(id, &visitor, 0).await.unwrap().first_page, None);
 }
 
 #[tokio::test(start_paused = true)]

@@ -37,7 +37,13 @@ fn open_journal(folder: &tempfile::TempDir) -> Arc<SqliteJournal> {
 fn attach_request(conversation: ConversationId) -> GatewayAttachRequest {
     let principal = test_visitor(1);
     let gateway = gateway_id();
-    GatewayAttachRequest { conversation, principal, gateway, cursor: Seq::ZERO }
+    GatewayAttachRequest {
+        conversation,
+        principal,
+        gateway,
+        cursor: Seq::ZERO,
+        wants_first_page: false,
+    }
 }
 
 async fn start_sessions(

@@ -30,7 +30,13 @@ fn other_gateway_id() -> NodeId {
 
 async fn attach_visitor_at(fixture: &SessionsFixture, id: ConversationId, gateway: NodeId) {
     let principal = test_visitor(1);
-    let request = GatewayAttachRequest { conversation: id, principal, gateway, cursor: Seq::ZERO };
+    let request = GatewayAttachRequest {
+        conversation: id,
+        principal,
+        gateway,
+        cursor: Seq::ZERO,
+        wants_first_page: false,
+    };
     fixture.sessions.attach_gateway(request).await.unwrap();
 }
 

@@ -5,7 +5,7 @@ use super::running_requests::RequestReply;
 use crate::live::client::ConnectedClient;
 use crate::live::client::detaching::detach_or_report_visitor_left;
 use crate::live::delivery::following;
-use crate::live::delivery::history_budget::read_page_within_budget;
+use crate::live::delivery::history_budget::{read_page_within_budget, spend_budget_on_page};
 use crate::live::registry::HistoryReadStep;
 use frontdesk_conversation_rpc::api::sessions::{EventPage, EventPageQuery};
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -142,6 +142,12 @@ fn read_missed_events(
 ) -> BoxFuture<'static, CatchUpStepResult> {
     let client = client.clone();
     Box::pin(async move {
+        if let Some(page) = client.shared.registry.take_first_page(id, &client.reader)
+            && spend_budget_on_page(&client.shared, &client.requester, &page)
+        {
+            return CatchUpStepResult::PageRead { id, read_number, page: Ok(page) };
+        }
+
         let query = EventPageQuery::forwards(id, client.principal(), after, MAX_PAGE_EVENTS);
         let page = read_page_within_budget(&client.shared, &client.requester, query).await;
         CatchUpStepResult::PageRead { id, read_number, page }

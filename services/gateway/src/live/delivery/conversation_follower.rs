@@ -9,8 +9,8 @@ use crate::live::metrics::TransportKind;
 use crate::live::registry::reader_cursor::ReaderCursor;
 use crate::live::registry::{HistoryReadStep, ReaderConnection};
 use crate::live::state::LiveState;
-use frontdesk_conversation_rpc::api::sessions::EventPageQuery;
-use frontdesk_core::ids::{ConnectionId, ConversationId};
+use frontdesk_conversation_rpc::api::sessions::{EventPage, EventPageQuery};
+use frontdesk_core::ids::{ConnectionId, ConversationId, Seq};
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::v1::{self, server_frame::Frame};
@@ -111,9 +111,7 @@ impl ConversationFollower {
             let next = self.shared.registry.next_history_step(id, &self.reader);
             match next {
                 Some(HistoryReadStep::ReadPage { after, read_number }) => {
-                    let principal = &self.reader.principal;
-                    let query = EventPageQuery::forwards(id, principal, after, MAX_PAGE_EVENTS);
-                    match self.shared.deps.sessions.read_event_page(query).await {
+                    match self.read_page(id, after).await {
                         Ok(page) => {
                             let registry = &self.shared.registry;
                             let next =
@@ -136,6 +134,14 @@ impl ConversationFollower {
                 Some(HistoryReadStep::AccessEnded) | None => return Ok(()),
             }
         }
+    }
+
+    async fn read_page(&self, id: ConversationId, after: Seq) -> Result<EventPage, ApiError> {
+        if let Some(page) = self.shared.registry.take_first_page(id, &self.reader) {
+            return Ok(page);
+        }
+        let query = EventPageQuery::forwards(id, &self.reader.principal, after, MAX_PAGE_EVENTS);
+        self.shared.deps.sessions.read_event_page(query).await
     }
 
     /// Waits until an event is pushed or history must be read.
@@ -179,7 +185,6 @@ mod tests {
     use super::*;
     use crate::live::open_connections::drain::drain_clients;
     use crate::testing::{GatewayFixture, test_principal, test_token_key};
-    use frontdesk_core::ids::Seq;
     use frontdesk_core::principal::UserRole;
     use frontdesk_desk_fakes::test_supervisor_id;
     use tokio::time::Instant;

@@ -68,6 +68,7 @@ async fn attach_and_follow(
         principal: reader.principal.clone(),
         gateway: shared.deps.node_id.clone(),
         cursor,
+        wants_first_page: cursor == Seq::ZERO && !was_following,
     };
     let attaching = async {
         let permit = acquire_attach_lock(&attach_lock).await?;
@@ -86,7 +87,10 @@ async fn attach_and_follow(
     };
 
     match with_deadline(FOLLOW_DEADLINE, "sessions", attaching).await {
-        Ok(attached) => {
+        Ok(mut attached) => {
+            if let Some(page) = attached.first_page.take() {
+                shared.registry.keep_first_page(id, reader, page);
+            }
             let summary = &attached.summary;
             shared.registry.remember_heads(id, summary.head_seq, summary.public_head_seq);
             shared.registry.start_delivery_after_attach(id, reader, cursor, attached.visible_head);
@@ -189,6 +193,7 @@ async fn reattach_conversation(
             gateway: shared.deps.node_id.clone(),
             // The readers' own cursors are compared with the heads in the answer.
             cursor: Seq::ZERO,
+            wants_first_page: false,
         };
 
         match shared.deps.sessions.attach_gateway(request).await {

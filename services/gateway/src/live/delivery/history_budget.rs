@@ -33,6 +33,15 @@ pub(crate) async fn read_page_within_budget(
     page
 }
 
+/// For a page that is already here. Returns `false` if the client is over its budget.
+pub(crate) fn spend_budget_on_page(
+    shared: &LiveState,
+    requester: &Requester,
+    page: &EventPage,
+) -> bool {
+    shared.limiter.spend(Resource::HistoryBytes, requester, estimate_json_bytes(page)).is_ok()
+}
+
 /// JSON is the largest format, because it writes a control character as six bytes.
 fn estimate_json_bytes(page: &EventPage) -> u64 {
     let bytes = page.events.iter().flat_map(|event| event.encoded_event.iter());

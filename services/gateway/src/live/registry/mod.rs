@@ -39,6 +39,8 @@ const CONVERSATION_MAP_LOCKS: usize = 16;
 struct FollowingReader {
     reader: Arc<ReaderConnection>,
     progress: ReadProgress,
+    /// It came with the attach, and waits for the first read of history.
+    first_page: Option<Box<EventPage>>,
 }
 
 struct FollowedConversation {
@@ -103,8 +105,37 @@ impl ReaderRegistry {
             known_heads: (Seq::ZERO, Seq::ZERO),
         });
         let progress = ReadProgress::starting_after(cursor);
-        topic.followers.push(FollowingReader { reader: reader.clone(), progress });
+        topic.followers.push(FollowingReader {
+            reader: reader.clone(),
+            progress,
+            first_page: None,
+        });
         Ok(topic.attach_lock.clone())
+    }
+
+    /// Call it before `start_delivery_after_attach`.
+    pub(crate) fn keep_first_page(
+        &self,
+        id: ConversationId,
+        reader: &ReaderConnection,
+        page: EventPage,
+    ) {
+        // The page is older than the read that it answers, so it must not prove that history ends.
+        let page = Box::new(EventPage { has_more: true, ..page });
+        self.run_on_follower(id, reader.connection_id, |s| s.first_page = Some(page));
+    }
+
+    /// `None` also if a loss or another attach may have outdated the page.
+    pub(crate) fn take_first_page(
+        &self,
+        id: ConversationId,
+        reader: &ReaderConnection,
+    ) -> Option<EventPage> {
+        let take = |s: &mut FollowingReader| {
+            let page = s.first_page.take()?;
+            s.progress.is_at_first_read().then_some(*page)
+        };
+        self.run_on_follower(id, reader.connection_id, take)?
     }
 
     /// The owner publishes everything after `head` from now on. Sends the reader all events after

@@ -83,6 +83,11 @@ impl ReadProgress {
         self.authorized_at.is_some()
     }
 
+    /// Nothing but the first attach has restarted the reading, and no event has been sent.
+    pub(crate) fn is_at_first_read(&self) -> bool {
+        self.read_number == 1 && self.cursor == Seq::ZERO
+    }
+
     /// The bus may be slower than the owner's answer. An assignment that it brings late must not end
     /// the subscription of a colleague who has joined since.
     pub(crate) fn was_authorized_after(&self, event: Seq) -> bool {

@@ -124,6 +124,25 @@ fn reader_gets_only_the_state_of_its_audience() {
 }
 
 #[test]
+fn page_of_the_attach_serves_one_read_unless_a_loss_has_followed() {
+    let id = conversation_id();
+    for has_loss in [false, true] {
+        let (registry, reader) = (ReaderRegistry::default(), new_reader(Agent, 1));
+        registry.add_follower(id, &reader, Seq::ZERO).unwrap();
+        if has_loss {
+            registry.mark_conversation_behind(id);
+        }
+        registry.keep_first_page(id, &reader, EventPage::default());
+        registry.start_delivery_after_attach(id, &reader, Seq::ZERO, Seq::new(2));
+
+        let page = registry.take_first_page(id, &reader);
+
+        assert_eq!(page.map(|page| page.has_more), (!has_loss).then_some(true));
+        assert_eq!(registry.take_first_page(id, &reader), None);
+    }
+}
+
+#[test]
 fn state_of_a_lost_event_comes_with_the_first_event_of_the_page() {
     let (registry, [agent]) = start_following([Agent], 1);
 

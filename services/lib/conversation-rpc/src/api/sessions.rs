@@ -33,6 +33,8 @@ pub struct GatewayAttachRequest {
     pub gateway: NodeId,
     /// The last event that the reader has seen. A cursor beyond the head is rejected.
     pub cursor: Seq,
+    /// The reader is about to read the conversation from its beginning.
+    pub wants_first_page: bool,
 }
 
 /// The reply to `GatewayAttachRequest`. Every event after `visible_head` will be published to the
@@ -45,6 +47,8 @@ pub struct GatewayAttachReply {
     /// The last event that this reader may see. Events between the cursor and the head are fetched
     /// with `read_event_page`.
     pub visible_head: Seq,
+    /// Saves the reader of a short conversation that call. It may be absent although it was wanted.
+    pub first_page: Option<EventPage>,
 }
 
 /// The readers of a conversation who get a hint.
@@ -99,7 +103,7 @@ impl EventPageQuery {
     }
 }
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EventPageEntry {
     pub seq: Seq,
     /// The previous event that this reader may see.
@@ -109,7 +113,7 @@ pub struct EventPageEntry {
 }
 
 /// A page of events in ascending order.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct EventPage {
     pub events: Vec<EventPageEntry>,
     /// Whether more events follow in the requested direction.

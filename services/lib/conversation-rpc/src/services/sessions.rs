@@ -209,8 +209,8 @@ wire_enum!(SystemRight {
 });
 wire_struct!(EventPage { events, has_more, pushed_state });
 wire_struct!(EventPageEntry { seq, previous_seq, encoded_event });
-wire_struct!(GatewayAttachRequest { conversation, principal, gateway, cursor });
-wire_struct!(GatewayAttachReply { summary, audience, visible_head });
+wire_struct!(GatewayAttachRequest { conversation, principal, gateway, cursor, wants_first_page });
+wire_struct!(GatewayAttachReply { summary, audience, visible_head, first_page });
 wire_oneof!(ConversationFilter in conversation_filter {
     OfVisitor(value),
     OfAgent { agent, include_resolved },
