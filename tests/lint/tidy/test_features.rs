@@ -19,45 +19,58 @@ const EXEMPT_PACKAGES: [&str; 8] = [
     "frontdesk-workspace-hack",
 ];
 
-/// The second kind is needed because the first cannot tell a library from its copy for macros and
-/// build scripts, which may have just the features that one package alone asks for.
-const EDGE_KINDS: [&str; 2] = ["normal,dev,build", "normal,dev,no-proc-macro"];
-
-/// Each library that the selection builds, with its features: `("bytes v1.11.0", "default,std")`.
-fn list_libraries(edges: &str, selection: &[&str]) -> BTreeSet<(String, String)> {
-    let tree = ["tree", "--locked", "--edges", edges, "--prefix", "none", "--format", "{p}|{f}|"];
-    // Without a target, Cargo gives both copies of a library the same features.
-    let target = ["--target", "host-tuple"];
-    let listing = run_program(env!("CARGO"), &[&tree[..], &target, selection].concat());
-    let parse_line = |line: &str| {
-        let mut parts = line.split('|');
-        Some((parts.next()?.to_owned(), parts.next()?.to_owned()))
-    };
-    listing.lines().filter_map(parse_line).collect()
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Library {
+    /// Such as `bytes v1.11.0`.
+    name: String,
+    /// Macros and build scripts get a copy of their own, whose features may differ.
+    is_for_build: bool,
 }
 
-fn find_differing_features(edges: &str) -> Vec<String> {
-    let mut packages = read_workspace_packages();
-    packages.retain(|package| !EXEMPT_PACKAGES.contains(&package.name.as_str()));
-    let shared = list_libraries(edges, &[]);
+/// Each library that the selection builds, with its features.
+fn list_libraries(selection: &[&str]) -> BTreeSet<(Library, String)> {
+    let tree = ["tree", "--locked", "--charset", "ascii", "--format", "{p};{f};"];
+    // Without a target, Cargo mixes up the two copies of a library.
+    let target = ["--target", "host-tuple"];
+    let listing = run_program(env!("CARGO"), &[&tree[..], &target, selection].concat());
 
-    let mut violations = Vec::new();
-    for name in packages.iter().map(|package| &package.name) {
-        for (library, features) in list_libraries(edges, &["--package", name]).difference(&shared) {
-            // The package itself may differ, because nothing is compiled on top of it.
-            if !library.starts_with(&format!("{name} ")) {
-                let usual = shared.iter().filter(|(other, _)| other == library);
-                let usual = Vec::from_iter(usual.map(|(_, features)| features));
-                violations.push(format!("{name}: {library} has {features:?}, not {usual:?}"));
-            }
+    let mut libraries = BTreeSet::new();
+    // The lines that are indented further than this belong to a macro or a build script.
+    let mut build_indent = None;
+    for line in listing.lines() {
+        let text = line.trim_start_matches([' ', '|', '`', '-']);
+        let indent = line.len() - text.len();
+        build_indent.take_if(|start| indent <= *start);
+        if text == "[build-dependencies]" || text.contains("(proc-macro)") {
+            build_indent.get_or_insert(indent);
+        }
+
+        if let [name, features, _] = Vec::from_iter(text.split(';'))[..] {
+            let library = Library { name: name.into(), is_for_build: build_indent.is_some() };
+            libraries.insert((library, features.to_owned()));
         }
     }
-    violations
+    libraries
 }
 
 #[test]
 fn each_package_is_tested_with_the_features_of_the_workspace() {
-    let violations = EDGE_KINDS.into_iter().flat_map(find_differing_features).collect();
+    let mut packages = read_workspace_packages();
+    packages.retain(|package| !EXEMPT_PACKAGES.contains(&package.name.as_str()));
+    let shared = list_libraries(&[]);
+
+    let mut violations = Vec::new();
+    for name in packages.iter().map(|package| &package.name) {
+        for (library, features) in list_libraries(&["--package", name]).difference(&shared) {
+            // The package itself may differ, because nothing is compiled on top of it.
+            if !library.name.starts_with(&format!("{name} ")) {
+                let usual = shared.iter().filter(|(other, _)| other == library);
+                let usual = Vec::from_iter(usual.map(|(_, features)| features));
+                let library = &library.name;
+                violations.push(format!("{name}: {library} has {features:?}, not {usual:?}"));
+            }
+        }
+    }
     assert_no_violations(
         "add the missing features to tests/tools/workspace-hack/Cargo.toml. Those of our own \
          crates belong to the package's dev-dependencies",
