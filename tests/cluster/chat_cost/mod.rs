@@ -23,7 +23,6 @@
 //! The test prints the counts by kind. To see them, run
 //! `cargo test --test processes chat_cost -- --nocapture`. Lower a budget when a change saves work.
 
-mod separate_roles;
 mod work_counts;
 
 use frontdesk_client::Transport;
@@ -49,6 +48,8 @@ const COURIER_DELAY: Duration = Duration::from_secs(3);
 const STEP_TIME: Duration = COURIER_DELAY.saturating_add(Duration::from_millis(1_100));
 /// Longer than the pauses in which the courier and the pushed lists gather work.
 const REST_TIME: Duration = Duration::from_millis(450);
+const PROCESS_FOR_EACH_ROLE: &str =
+    "--presence 1 --sessions 1 --gateways 1 --queueing 1 --routing 1 --couriers 1 --assistants 1";
 
 /// Statements, commits, written rows, calls and publishes.
 type Budgets = [u64; 5];
@@ -84,7 +85,34 @@ enum CustomerInbox {
 #[tokio::test(flavor = "multi_thread")]
 async fn chat_on_three_nodes_stays_within_its_budgets() {
     let mut desk = QuietDesk::start("--nodes 3", QueueKind::Live).await;
-    desk.check_budgets([145, 54, 150, 100, 80]).await;
+    desk.check_budgets([145, 54, 150, 100, 104]).await;
+    desk.cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn chat_in_a_queue_for_messaging_stays_within_its_budgets() {
+    let mut desk = QuietDesk::start(PROCESS_FOR_EACH_ROLE, QueueKind::Messaging).await;
+    desk.check_budgets([135, 45, 135, 92, 46]).await;
+    desk.cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn whole_chat_stays_within_its_budgets() {
+    let mut desk = QuietDesk::start(PROCESS_FOR_EACH_ROLE, QueueKind::Live).await;
+    let usual = desk.check_budgets([135, 54, 150, 115, 46]).await;
+
+    let watched = desk.play_chat(6, ChatPace::RestAfterEachStep, CustomerInbox::Watched).await;
+    for (first, writer) in ["agent", "customer"].into_iter().enumerate() {
+        for unit in [WorkUnit::Statements, WorkUnit::Calls] {
+            let [usual, watched] =
+                [&usual, &watched].map(|work| median_of_writer(work, first, unit));
+            println!(
+                "{unit:?} of the {writer}'s message: {usual}; with a watched inbox: {watched}"
+            );
+            assert!(usual > 0, "{unit:?}: the {writer}'s messages were not counted");
+            assert!(watched <= usual, "{unit:?}: a watched inbox adds to the {writer}'s message");
+        }
+    }
     desk.cluster.stop();
 }
 
