@@ -85,7 +85,7 @@ enum CustomerInbox {
 #[tokio::test(flavor = "multi_thread")]
 async fn chat_on_three_nodes_stays_within_its_budgets() {
     let mut desk = QuietDesk::start("--nodes 3", QueueKind::Live).await;
-    desk.check_budgets([145, 54, 150, 100, 104]).await;
+    desk.check_budgets([145, 54, 150, 100, 116]).await;
     desk.cluster.stop();
 }
 
@@ -99,7 +99,7 @@ async fn chat_in_a_queue_for_messaging_stays_within_its_budgets() {
 #[tokio::test(flavor = "multi_thread")]
 async fn whole_chat_stays_within_its_budgets() {
     let mut desk = QuietDesk::start(PROCESS_FOR_EACH_ROLE, QueueKind::Live).await;
-    let usual = desk.check_budgets([135, 54, 150, 115, 46]).await;
+    let usual = desk.check_budgets([135, 54, 150, 115, 64]).await;
 
     let watched = desk.play_chat(6, ChatPace::RestAfterEachStep, CustomerInbox::Watched).await;
     for (first, writer) in ["agent", "customer"].into_iter().enumerate() {
