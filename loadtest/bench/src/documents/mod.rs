@@ -35,8 +35,8 @@ struct Plot {
     file: String,
     x_title: String,
     y_title: String,
-    /// The label of a further line, on which both values are equal.
-    diagonal: Option<String>,
+    /// The label of a further line, which grows in proportion from the first point.
+    proportional: Option<String>,
 }
 
 pub fn has_page(results_path: &Path) -> bool {
@@ -126,13 +126,11 @@ impl Plot {
                 points.push((figure.row.parse::<f64>()?, value));
             }
         }
-        if points.is_empty() {
-            return Err("the run has no such figure".into());
-        }
+        let (first_x, first_y) = *points.first().ok_or("the run has no such figure")?;
 
-        let diagonal = Vec::from_iter(points.iter().map(|(x, _)| (*x, *x)));
+        let in_proportion = Vec::from_iter(points.iter().map(|(x, _)| (*x, x * first_y / first_x)));
         let mut lines = vec![("measured".to_owned(), points)];
-        lines.extend(self.diagonal.clone().map(|label| (label, diagonal)));
+        lines.extend(self.proportional.clone().map(|label| (label, in_proportion)));
         Ok(svg_line_picture(&self.x_title, &self.y_title, &lines))
     }
 }
