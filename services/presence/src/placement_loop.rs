@@ -4,7 +4,7 @@
 
 use crate::PresenceGroup;
 use frontdesk_presence_core::{
-    PresenceAction, PresenceRejection, PresenceReply, RequestId, plan_placement,
+    PresenceAction, PresenceRejection, PresenceReply, RequestId, SettledPlacement,
 };
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
@@ -24,6 +24,7 @@ pub(crate) async fn run_placement_loop(group: PresenceGroup, clock: Arc<dyn Cloc
     check_timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
 
     let mut checks_during_change = 0;
+    let mut settled = SettledPlacement::default();
     loop {
         if leadership.wait_for(|is_leader| *is_leader).await.is_err() {
             return;
@@ -37,7 +38,7 @@ pub(crate) async fn run_placement_loop(group: PresenceGroup, clock: Arc<dyn Cloc
         }
 
         remove_dead_nodes(&group, ttl).await;
-        apply_placement_plan(&group, &*clock).await;
+        apply_placement_plan(&group, &mut settled, &*clock).await;
         #[cfg(feature = "next-format")]
         if frontdesk_rpc::is_format_active(frontdesk_core::format::DataFormat::NEWEST) {
             propose_action(&group, PresenceAction::NextFormat).await;
@@ -74,11 +75,15 @@ async fn remove_dead_nodes(group: &PresenceGroup, ttl: Duration) {
     }
 }
 
-async fn apply_placement_plan(group: &PresenceGroup, clock: &dyn Clock) {
+async fn apply_placement_plan(
+    group: &PresenceGroup,
+    settled: &mut SettledPlacement,
+    clock: &dyn Clock,
+) {
     let now = clock.now();
     let voters = group.read_group_status().voters;
     let addresses = Vec::from_iter(voters.iter().map(|voter| voter.address.as_str()));
-    for action in group.read_local_state(|state| plan_placement(state, &addresses, now)) {
+    for action in group.read_local_state(|state| settled.plan_changes(state, &addresses, now)) {
         match &action {
             PresenceAction::AssignShards { role, shards, node } => {
                 let role = role.as_str();

@@ -24,6 +24,7 @@ mod placement;
 mod plan;
 mod recent_requests;
 mod rejection;
+mod settled_placement;
 pub mod skills;
 mod state;
 #[cfg(test)]
@@ -47,4 +48,5 @@ pub use grace_renewal::{GracePlan, GraceRenewal};
 pub use placement::{PlacedBy, RoleShard, ShardMove, ShardPlacement};
 pub use plan::plan_placement;
 pub use rejection::PresenceRejection;
+pub use settled_placement::SettledPlacement;
 pub use state::PresenceState;

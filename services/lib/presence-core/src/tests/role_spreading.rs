@@ -10,6 +10,7 @@ const VOTERS: [&str; 3] = ["n1:7000", "n2:7000", "n3:7000"];
 #[derive(Default)]
 struct NodeCluster {
     log: PresenceLogFixture,
+    settled: SettledPlacement,
     /// The moves and assignments since the last call of `take_moves`.
     moves: BTreeMap<NodeRole, usize>,
 }
@@ -61,6 +62,7 @@ impl NodeCluster {
         }
 
         let actions = plan_placement(&self.log.state, &VOTERS, at(0));
+        assert_eq!(self.settled.plan_changes(&self.log.state, &VOTERS, at(0)), actions);
         for action in &actions {
             if let PresenceAction::AssignShards { role, shards, .. }
             | PresenceAction::MoveShards { role, shards, .. } = action
@@ -182,4 +184,22 @@ proptest! {
         cluster.settle();
         cluster.assert_is_spread();
     }
+}
+
+#[test]
+fn settled_placement_is_planned_again_for_other_voters_and_for_a_late_move() {
+    let NodeCluster { mut log, mut settled, .. } = NodeCluster::with_nodes(12);
+    let other_voters = ["n10:7000", "n11:7000", "n12:7000"];
+    assert_ne!(settled.plan_changes(&log.state, &other_voters, at(0)), []);
+
+    let shard = ShardId::all().next().unwrap();
+    let role = NodeRole::Queueing;
+    let owner = &log.state.placement_of(RoleShard { role, shard }).unwrap().owner;
+    let to = (4..=12).map(node_id).find(|node| node != owner).unwrap();
+    let placed_by = PlacedBy::Operator;
+    log.apply_action(0, PresenceAction::MoveShards { role, shards: vec![shard], to, placed_by });
+    assert_eq!(settled.plan_changes(&log.state, &VOTERS, at(0)), []);
+
+    let late = at(0) + crate::limits::SHARD_RELEASE_TIMEOUT;
+    assert_ne!(settled.plan_changes(&log.state, &VOTERS, late), []);
 }
