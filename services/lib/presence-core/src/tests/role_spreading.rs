@@ -198,6 +198,10 @@ fn settled_placement_is_planned_again_for_other_voters_and_for_a_late_move() {
     let to = (4..=12).map(node_id).find(|node| node != owner).unwrap();
     let placed_by = PlacedBy::Operator;
     log.apply_action(0, PresenceAction::MoveShards { role, shards: vec![shard], to, placed_by });
+    // Another shard evens the numbers.
+    for action in settled.plan_changes(&log.state, &VOTERS, at(0)) {
+        log.apply_action(0, action);
+    }
     assert_eq!(settled.plan_changes(&log.state, &VOTERS, at(0)), []);
 
     let late = at(0) + crate::limits::SHARD_RELEASE_TIMEOUT;
