@@ -249,6 +249,11 @@ email:
     # -- Key of the IMAP mailbox's URL in this secret. Empty: Frontdesk reads no mailbox.
     imapKey: ""
 
+# The operator's API, with which a platform creates a site for each of its sellers.
+operatorKey:
+  # -- Name and key of a secret with the first operator's key. Without a name, the API is off.
+  existingSecret: { name: "", key: key }
+
 # The TURN server for calls. Its public addresses are in `settings.desk.relay.urls`.
 relay:
   # -- Name and key of the secret that Frontdesk shares with the relay.

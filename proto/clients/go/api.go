@@ -49,8 +49,10 @@ type API struct {
 
 var _ grpc.ClientConnInterface = (*API)(nil)
 
-// NewAPI returns an API that calls with this API key. The address is that of Frontdesk, such as
-// https://chat.example. It connects at the first call.
+const operatorKeyPrefix = "fdo_"
+
+// NewAPI returns an API that calls with this API key or operator's key. The address is that of
+// Frontdesk, such as https://chat.example. It connects at the first call.
 //
 // It returns [ErrInvalidAddress], or [ErrBadCredentials] for a malformed key.
 func NewAPI(address, apiKey string, options ...Option) (*API, error) {
@@ -63,7 +65,11 @@ func NewAPI(address, apiKey string, options ...Option) (*API, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkKey(apiKey, apiKeyPrefix, apiKeyAdvice); err != nil {
+	prefix := apiKeyPrefix
+	if strings.HasPrefix(apiKey, operatorKeyPrefix) {
+		prefix = operatorKeyPrefix
+	}
+	if err := checkKey(apiKey, prefix, apiKeyAdvice); err != nil {
 		return nil, err
 	}
 	shared, err := endpoint.openChannel()

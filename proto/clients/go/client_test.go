@@ -34,6 +34,8 @@ func TestConstructorsRejectBadInput(t *testing.T) {
 
 	wantError(t, errorOf(frontdesk.NewVisitor(gatewayAddress, "fdk_test")), frontdesk.ErrBadCredentials)
 	wantError(t, errorOf(frontdesk.NewRelay(gatewayAddress, "fdk_test\n")), frontdesk.ErrBadCredentials)
+	wantError(t, errorOf(frontdesk.NewBot(gatewayAddress, "fdo_test")), frontdesk.ErrBadCredentials)
+	closing(t, must(frontdesk.NewAPI(gatewayAddress, "fdo_test@tea")))
 	wantError(t, errorOf(frontdesk.NewAgent(gatewayAddress, frontdesk.Login{})), frontdesk.ErrBadCredentials)
 
 	inFile := frontdesk.WithStorage(frontdesk.FolderStorage("go.mod"))

@@ -107,6 +107,8 @@ features! {
     channels::mailboxes: &service.documents,
     knowledge::models,
     team::notifications,
+    sites::operator: &service.setup,
+    access::platform_sign_in,
     knowledge::questions: &service.articles,
     access::removals: &service.removals,
     shared::request_ids,

@@ -27,6 +27,7 @@ use frontdesk_desk_core::knowledge::article_matcher::{
 use frontdesk_desk_core::knowledge::articles::Article;
 use frontdesk_desk_core::knowledge::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_desk_core::knowledge::sorted_questions::AcceptedAnswer;
+use frontdesk_desk_core::sites::configuration::site_marks::SiteMark;
 use frontdesk_desk_core::sites::configuration::{
     AgentAccount, AttachmentRecord, AttachmentState, SiteConfig,
 };
@@ -36,7 +37,7 @@ use frontdesk_desk_core::team::notifications::NotificationState;
 use frontdesk_desk_core::team::push::{PushRecipients, PushSubscription};
 use frontdesk_desk_rpc::api_keys::{ApiKeyWithAccount, SentApiKey};
 use frontdesk_desk_rpc::checked_attachments::CheckedAttachment;
-use frontdesk_desk_rpc::desk::{AttachmentFilter, Desk, RoomChanges};
+use frontdesk_desk_rpc::desk::{AttachmentFilter, BuyersSite, Desk, RoomChanges};
 use frontdesk_desk_rpc::incoming_email::KeptOutSources;
 use frontdesk_desk_rpc::people::{PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome};
 use frontdesk_desk_rpc::sign_in::{
@@ -85,6 +86,66 @@ impl Desk for StandaloneDesk {
         self.records.list_site_configs().await
     }
 
+    async fn list_marked_sites(
+        &self,
+        marks: Vec<SiteMark>,
+    ) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
+        Ok(self.store.list_marked_sites(&marks).await?.into_iter().map(Arc::new).collect())
+    }
+
+    async fn add_buyer_to_site(&self, buyer: VisitorId, site: &SiteId) -> Result<(), ApiError> {
+        Ok(self.store.add_buyer_to_site(buyer, site).await?)
+    }
+
+    async fn list_sites_of_buyer(&self, buyer: VisitorId) -> Result<Vec<SiteId>, ApiError> {
+        Ok(self.store.list_sites_of_buyer(buyer).await?)
+    }
+
+    async fn list_open_sites_of_buyer(
+        &self,
+        buyer: VisitorId,
+    ) -> Result<BTreeMap<SiteId, BuyersSite>, ApiError> {
+        let mut sites = BTreeMap::new();
+        for id in self.store.list_sites_of_buyer(buyer).await? {
+            if let Some(site) = self.records.find_site_config(&id).await?
+                && !site.terms.is_suspended
+            {
+                sites.insert(
+                    id,
+                    BuyersSite { key: site.widget_key.clone(), title: site.title.clone() },
+                );
+            }
+        }
+        Ok(sites)
+    }
+
+    async fn use_sign_in_link(
+        &self,
+        token_hash: LinkTokenHash,
+        attempt: [u8; 32],
+        origin: SignInTimeAndAddress,
+    ) -> Result<AgentAccount, ApiError> {
+        Ok(self.sign_ins.sign_in_with_platform_link(token_hash, attempt, &origin).await?)
+    }
+
+    async fn list_linked_sites(
+        &self,
+        site: &SiteId,
+        account: AgentId,
+    ) -> Result<Vec<v1::OwnSite>, ApiError> {
+        Ok(self.store.list_linked_sites(site, account).await?)
+    }
+
+    async fn switch_to_linked_site(
+        &self,
+        site: &SiteId,
+        account: AgentId,
+        target: &SiteId,
+        origin: SignInTimeAndAddress,
+    ) -> Result<AgentAccount, ApiError> {
+        Ok(self.sign_ins.sign_in_to_linked_site((site, account), target, &origin).await?)
+    }
+
     async fn set_up_site(
         &self,
         request: v1::SetUpSiteRequest,
@@ -115,6 +176,9 @@ impl Desk for StandaloneDesk {
         &self,
         changed: &ChangedSites,
     ) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
+        if *changed == ChangedSites::All {
+            return self.records.list_site_configs().await;
+        }
         let stored = self.store.list_changed_sites(changed).await?;
         Ok(stored.into_iter().map(|site| Arc::new(site.value)).collect())
     }

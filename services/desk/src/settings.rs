@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct DeskSettings {
     /// Maximum number of passwords that are checked at the same time. Each uses a core
@@ -22,6 +22,10 @@ pub struct DeskSettings {
     pub password_cost: PasswordCost,
     /// The first site and its administrator. These settings have no effect once they exist.
     pub setup: SetupSettings,
+    /// Turns the operator's API on, with this as its first key. Make it with
+    /// `echo fdo_$(openssl rand -hex 24)`. A new value replaces the previous key.
+    #[debug(skip)]
+    pub operator_key: Option<String>,
     /// The domains in which each site may use the operator's mail servers, or have its help centre.
     /// An installation with one site needs none.
     pub domain_grants: Vec<DomainGrant>,
@@ -46,6 +50,7 @@ impl Default for DeskSettings {
             max_waiting_sign_ins: 64,
             password_cost: PasswordCost::default(),
             setup: SetupSettings::default(),
+            operator_key: None,
             domain_grants: Vec::new(),
             relay: RelaySettings::default(),
             erasure_log: ErasureLogSettings::default(),

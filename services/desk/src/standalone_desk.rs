@@ -2,7 +2,7 @@
 
 use crate::access::access_kinds::list_access_kinds;
 use crate::access::accounts::Accounts;
-use crate::access::api_keys::ApiKeys;
+use crate::access::api_keys::{ApiKeys, FirstOperatorKey};
 use crate::access::passwords::PasswordChecker;
 use crate::access::removals::RemovalLog;
 use crate::access::sign_in::SignIns;
@@ -29,7 +29,7 @@ pub struct StandaloneDesk {
     pub(crate) documents: Arc<SiteDocuments>,
     pub accounts: Arc<Accounts>,
     pub sign_ins: Arc<SignIns>,
-    pub setup: SiteSetup,
+    pub setup: Arc<SiteSetup>,
     pub(crate) api_keys: Arc<ApiKeys>,
     pub(crate) articles: Arc<ArticleCache>,
     pub(crate) import_targets: Arc<ImportTargets>,
@@ -40,10 +40,11 @@ pub struct StandaloneDesk {
 }
 
 impl StandaloneDesk {
-    /// Fails for the settings of calls, passwords and the virus scanner that `new` rejects.
+    /// Fails for the settings that `new` rejects.
     pub async fn check_settings(settings: &DeskSettings) -> Result<(), DeskError> {
         settings.relay.to_checked().map_err(DeskError::Invalid)?;
         parse_scanner_address(settings)?;
+        parse_operator_key(settings)?;
         PasswordChecker::new(settings).await.map(drop)
     }
 
@@ -79,9 +80,16 @@ impl StandaloneDesk {
             documents.clone(),
             accounts.clone(),
             sign_ins.clone(),
+            passwords.clone(),
+            parse_operator_key(settings)?,
         ));
-        let setup =
-            SiteSetup::new(records.clone(), passwords, accounts.clone(), settings.setup.clone());
+        let setup = Arc::new(SiteSetup::new(
+            records.clone(),
+            passwords,
+            documents.clone(),
+            accounts.clone(),
+            settings.setup.clone(),
+        ));
 
         let articles = Arc::new(ArticleCache::new(records.clone()));
         let help = Arc::new(HelpLibraries::new(records.clone(), articles.clone()));
@@ -112,6 +120,10 @@ impl StandaloneDesk {
         self.removals.replay_before_serving().await;
         Ok(())
     }
+}
+
+fn parse_operator_key(settings: &DeskSettings) -> Result<Option<FirstOperatorKey>, DeskError> {
+    settings.operator_key.as_deref().map(FirstOperatorKey::from_setting).transpose()
 }
 
 fn parse_scanner_address(settings: &DeskSettings) -> Result<Option<ClamdAddress>, DeskError> {

@@ -151,7 +151,7 @@ impl Restartable for BackupSchedule {
         self.publish_gauges(last_backup_at);
 
         // A server that starts on a new disk must not replace real backups with empty ones.
-        while !self.database.list_site_versions().await.is_ok_and(|sites| !sites.is_empty()) {
+        while !self.database.list_first_sites().await.is_ok_and(|sites| !sites.is_empty()) {
             tokio::time::sleep(SITE_POLL_INTERVAL.to_duration()).await;
         }
 

@@ -17,7 +17,6 @@ use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_presence_core::AgentView;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::presence::PresenceChange;
-use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch};
 use frontdesk_telemetry::{WorkCause, metric_catalog};
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -95,19 +94,16 @@ impl QueueingReconciler {
 
     /// Runs beside the comparisons, because a saved setting must not wait for them. Never returns.
     fn follow_site_configs(&self) -> impl Future<Output = ()> + use<> {
-        let feed = self.deps.sites.change_feed();
-        let mut watch = ChangeWatch::new(feed, &[ChangeTopic::Settings]).with_first_load();
+        let mut loader = self.site_configs.begin_loading();
         let site_configs = self.site_configs.clone();
         let groups = self.groups.clone();
         async move {
             loop {
-                let reloaded = site_configs.reload_configs(&watch.changed_sites().await).await;
-                for site in reloaded.as_deref().unwrap_or_default() {
+                for site in site_configs.load_next_configs(&mut loader).await {
                     let mailbox = &groups.mailboxes[groups.group_index(&site.id)];
                     // Fails only when the role stops.
-                    let _ = mailbox.send(SiteGroupMessage::UpdateSiteConfig(site.clone())).await;
+                    let _ = mailbox.send(SiteGroupMessage::UpdateSiteConfig(site)).await;
                 }
-                watch.confirm_or_retry(reloaded.map(drop));
             }
         }
     }
@@ -291,7 +287,7 @@ impl QueueingReconciler {
     async fn sync_queues_with_conversations(&mut self) -> Result<(), ApiError> {
         self.site_configs.wait_for_first_load().await?;
         let is_owned = |site: &SiteId| self.deps.owned_shards.owns_shard(ShardId::of_site(site));
-        if !self.site_configs.cached_sites().iter().any(is_owned) {
+        if !self.site_configs.may_have_site(is_owned) {
             return Ok(());
         }
 

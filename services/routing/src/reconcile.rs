@@ -20,6 +20,7 @@ use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
 use frontdesk_presence_core::{AgentStatus, AgentView, ReservationState};
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::changes::MAX_PRELOADED_SITES;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
@@ -49,11 +50,13 @@ pub(crate) async fn read_reconcile_data(
 ) -> Result<ReconcileData, ApiError> {
     let deps = saga.deps();
     let is_owned = |site: &SiteId| deps.owned_shards.owns_shard(ShardId::of_site(site));
-    if !known_agents.is_empty() && !known_agents.iter().any(|agent| is_owned(&agent.site)) {
-        let sites = deps.sites.list_site_configs();
-        if sites.await.is_ok_and(|sites| !sites.iter().any(|site| is_owned(&site.id))) {
-            return Ok(ReconcileData::default());
-        }
+    if !known_agents.is_empty()
+        && !known_agents.iter().any(|agent| is_owned(&agent.site))
+        && let Ok(sites) = deps.sites.list_site_configs().await
+        && sites.len() < MAX_PRELOADED_SITES
+        && !sites.iter().any(|site| is_owned(&site.id))
+    {
+        return Ok(ReconcileData::default());
     }
 
     let agents = if pager.begin_check(saga.now()) {

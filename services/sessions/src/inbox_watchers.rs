@@ -5,7 +5,8 @@
 //! so a shard that arrives needs no hand-over.
 
 use frontdesk_conversation::customer_inbox::InboxWatchList;
-use frontdesk_core::ids::{NodeId, VisitorId};
+use frontdesk_core::ids::{NodeId, SiteId, VisitorId};
+use frontdesk_core::visitor_ids::buyer_of_visitor;
 use parking_lot::RwLock;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -66,7 +67,18 @@ impl InboxWatchers {
         self.gateways.read().clone()
     }
 
-    pub(crate) fn gateways_of(&self, visitor: VisitorId) -> Vec<NodeId> {
+    /// A buyer watches her inbox across sites under her id on the platform.
+    pub(crate) fn gateways_for_row(&self, site: &SiteId, visitor: VisitorId) -> Vec<NodeId> {
+        let mut gateways = self.gateways_of(visitor);
+        if let Some(buyer) = buyer_of_visitor(site, visitor) {
+            gateways.extend(self.gateways_of(buyer));
+            gateways.sort_unstable();
+            gateways.dedup();
+        }
+        gateways
+    }
+
+    fn gateways_of(&self, visitor: VisitorId) -> Vec<NodeId> {
         let by_visitor = self.by_visitor.read();
         by_visitor.get(&visitor).into_iter().flatten().map(|(gateway, _)| gateway.clone()).collect()
     }

@@ -16,7 +16,7 @@ use crate::shard::{RemovedGateways, Shard, ShardDeps, publish_remaining_receipts
 use crate::shard_epochs::ShardEpochs;
 use crate::shard_requests::ShardRequest;
 use crate::shard_statistics::{ShardStatistics, ShardView, SlowCommit};
-use crate::site_rules::{SiteRulesReader, SiteRulesSender, refresh_site_rules};
+use crate::site_rules::SiteRuleEngines;
 use async_trait::async_trait;
 use frontdesk_bus::{Bus, GatheringBus};
 use frontdesk_conversation::ConversationSummary;
@@ -69,7 +69,7 @@ pub struct SessionsService {
     /// These tasks never end by themselves.
     endless_tasks: Supervisor,
     removed_gateways: watch::Sender<RemovedGateways>,
-    site_rules: SiteRulesSender,
+    site_rules: SiteRuleEngines,
     courier_notifier: Arc<CourierNotifier>,
     bug_reports: BugReports,
     /// The statistics of the owned shards.
@@ -89,7 +89,7 @@ impl SessionsService {
             let metrics = SessionsMetrics::new();
             let (removed_gateways, removed_receiver) = watch::channel(RemovedGateways::default());
             let (notifier, notifier_task) = ChangeNotifier::start_notifier(deps.observers);
-            let (site_rules, rules_reader) = SiteRulesReader::new_channel();
+            let site_rules = SiteRuleEngines::default();
             let courier_notifier = Arc::<CourierNotifier>::default();
             let shard_deps = ShardDeps {
                 settings: Arc::new(settings),
@@ -104,7 +104,7 @@ impl SessionsService {
                 load_turns: Arc::default(),
                 metrics: metrics.clone(),
                 removed_gateways: removed_receiver,
-                site_rules: rules_reader,
+                site_rules: site_rules.clone(),
                 sweep_origin: tokio::time::Instant::now(),
             };
 
@@ -138,9 +138,7 @@ impl SessionsService {
 
     /// Applies the sites' rules from now on. Call it once, before the first request.
     pub fn follow_site_rules(&self, sites: Arc<dyn SiteDirectory>) {
-        self.site_rules.send_replace(None);
-        let refresh = refresh_site_rules(sites, self.site_rules.clone());
-        self.endless_tasks.spawn_vital("sessions.rules", refresh);
+        self.endless_tasks.spawn_vital("sessions.rules", self.site_rules.follow_sites(sites));
     }
 
     /// Tells Health about conversations that reject their commands, from now on. Call it once.

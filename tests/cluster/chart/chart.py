@@ -217,6 +217,7 @@ def chart_cases():
         ),
         "overridden names": minimal_values(nameOverride="chat", fullnameOverride="support-chat"),
         "all settings": minimal_values(settings=ALL_SETTINGS, relay={"enabled": True, "existingSecret": {"name": "keys"}}),
+        "operator's key": minimal_values(operatorKey={"existingSecret": {"name": "keys"}}),
         "engines with certificates": minimal_values(
             postgres={"tlsSecret": {"name": "pg-ca"}, "passwordSecret": {"name": "pg"}},
             redis={"tls": True, "tlsSecret": {"name": "redis-tls", "clientCertificate": True}},

@@ -91,6 +91,7 @@ class RenderedSettings(unittest.TestCase):
             # They come from secrets. The token keys are in a separate file.
             ("postgres", "url"), ("gateway", "token_keys"),
             ("telemetry", "admin_token"), ("courier", "smtp_url"), ("courier", "imap_url"),
+            ("desk", "operator_key"),
             # The value `internalTls.mode` sets it.
             ("cluster", "allow_without_tls"),
             # The values in `setup` set it.

@@ -90,6 +90,8 @@ class Pods(unittest.TestCase):
                 expected |= {f"FRONTDESK_DESK__SETUP__{name}" for name in setup}
             if role in ("desk", "relay") and values.get("relay"):
                 expected.add("FRONTDESK_DESK__RELAY__SECRET" if role == "desk" else "RELAY_SECRET")
+            if role == "desk" and values.get("operatorKey"):
+                expected.add("FRONTDESK_DESK__OPERATOR_KEY")
             if role == "courier" and values.get("email"):
                 expected |= {"FRONTDESK_COURIER__SMTP_URL", "FRONTDESK_COURIER__IMAP_URL"}
             if "adminToken" in values.get("monitoring", {}) and role in chart.ROLES:

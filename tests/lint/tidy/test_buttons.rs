@@ -29,10 +29,10 @@ const SHARED_PATHS: &[(&str, &str, [&str; 2])] = &[
     ),
     (
         "TestWebhook",
-        "sender.send(",
+        ".send_by_themselves(",
         [
             "courier/src/integrations/webhooks/mod.rs",
-            "courier/src/integrations/webhooks/subscriber.rs",
+            "courier/src/integrations/webhooks/receiver.rs",
         ],
     ),
     ("TestModel", ".chat(", [MODEL_CHECK, "assistant/src/service.rs"]),

@@ -21,6 +21,7 @@ from cryptography.hazmat.primitives.hashes import SHA1
 from cryptography.hazmat.primitives.twofactor.totp import TOTP
 from fake_platform import next_number
 from harness import Channel, Frontdesk, wait_until
+from marketplace import OPERATOR_SETTINGS, Caller, Marketplace
 from operator_commands import on_both_databases, operate
 from platforms.generic import Generic
 from platforms.twilio import Twilio
@@ -329,6 +330,38 @@ def deleted_site(server):
     )
 
 
+def suspended_site(server):
+    seller = Marketplace(server).add_seller()
+    owner = seller.owner
+    return lambda: seller.operate("suspend"), lambda: is_accepted(owner.send("GET", "apiKeys"))
+
+
+def revoked_operator_key(server):
+    platform = Marketplace(server).platform
+    created = platform.post("apiKeys", bot="Deployment")
+    return (
+        lambda: platform.call("DELETE", f"apiKeys/{created['key']['id']}"),
+        lambda: is_accepted(Caller(server, created["apiKey"]).send("GET", "operator/sites")),
+    )
+
+
+def withdrawn_domain(server):
+    seller = Marketplace(server).add_seller(domains=["tea.example"])
+    return (
+        lambda: seller.operate("setGrants"),
+        lambda: "domains" in seller.market.get(f"operator/sites/{seller.name}"),
+    )
+
+
+def removed_platform_id(server):
+    seller = Marketplace(server).add_seller()
+    path = f"operator/sites/{seller.name}:createSignInLink"
+    return (
+        lambda: seller.operate("setPlatformId", account="kim@seller.example"),
+        lambda: is_accepted(seller.market.send("POST", path, {"platformId": seller.person})),
+    )
+
+
 def erased_customer(server):
     chat = server.post_email("From: ada@mail.example\n\nOolong")["conversationId"]
     customer = "/v1/customers/email=ada@mail.example"
@@ -372,6 +405,10 @@ REMOVALS = [
     unpublished_translation,
     opted_out_number,
     unsubscribed_address,
+    suspended_site,
+    revoked_operator_key,
+    withdrawn_domain,
+    removed_platform_id,
     deleted_site,
 ]
 
@@ -399,7 +436,9 @@ def restore(server, backup):
 @on_both_databases
 def test_every_removal_of_access_outlasts_a_restore(cluster_folder, command):
     log, backup = cluster_folder / "erasures", cluster_folder / "backup"
-    server = Frontdesk(cluster_folder, command, DESK__ERASURE_LOG__FOLDER=str(log))
+    server = Frontdesk(
+        cluster_folder, command, DESK__ERASURE_LOG__FOLDER=str(log), **OPERATOR_SETTINGS
+    )
 
     def list_working():
         return [name for name, (_, works) in cases.items() if works()]

@@ -47,7 +47,8 @@ NO_MESSAGE = """hello refreshToken viewPage emailTranscript registerDevice listM
     SearchConversations SearchHelp ReadHelpArticle CountHelpOutcome CountInvitation CountGoal
     CountCannedReplyUse TryRules ExplainQueueChoice PlanStaffing ReplayChats DescribeWidgetHome
     CheckUnseenConversation IssueVisitorToken IssueVisitorChallenge SignIn ExportRecords ExportFile
-    SaveAssistantTest DeleteAssistantTest TryAssistant CreateCustomerLink"""
+    SaveAssistantTest DeleteAssistantTest TryAssistant CreateCustomerLink AddBuyerToSite
+    ExportBuyer EraseBuyer"""
 # They set a site or an account up.
 SETTINGS = """CreateAgent ChangeOwnProfile ChangeOwnPassword RequestPasswordReset ReadPasswordLink
     UsePasswordLink CreateApiKey CreateArticle UpdateArticle PreviewArticle ApplyConfiguration
@@ -56,7 +57,9 @@ SETTINGS = """CreateAgent ChangeOwnProfile ChangeOwnPassword RequestPasswordRese
     DeleteOwnPushSubscription SendTestPush SetUpSite CreateLoadTestSite DeleteLoadTestSite
     SetUpOwnTwoFactor RemoveOwnTwoFactor CreateWebhookSecret SetWebhookHeaders TestWebhook
     RetryWebhook ReplayWebhook SkipWebhook CrawlWebsite RemoveWebsite ConnectApns ConnectFcm
-    DisconnectAppPush SetAppPushText TestAppPush CreatePasswordLink EmailPasswordLink"""
+    DisconnectAppPush SetAppPushText TestAppPush CreatePasswordLink EmailPasswordLink CreateSite
+    SuspendSite ResumeSite SetSiteLimits SetSiteGrants SetPlatformId CreateSignInLink
+    SwitchToOwnSite"""
 
 # A way prepares its conversation, and returns the function that sends a text there. That function
 # returns the answer, and the conversation that should have the text.

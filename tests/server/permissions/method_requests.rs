@@ -27,7 +27,7 @@ pub(super) fn request_about_nothing(method: &ApiMethod) -> Value {
 pub(super) fn missing_id(field: &str) -> Value {
     match field {
         "seq" | "version" | "key_id" | "sign_in_id" => json!("999"),
-        "name" => json!("missing"),
+        "name" | "site" => json!("missing"),
         "conversation_ids" => json!([new_uuid()]),
         _ => json!(new_uuid()),
     }

@@ -2,7 +2,7 @@
 //! a rule opens a method to more callers, or hides it from the audit log, without a decision here.
 
 use frontdesk_desk_rpc::api_methods::ApiMethod;
-use frontdesk_proto::v1::{ApiKeyScope, Callers, Sensitivity};
+use frontdesk_proto::v1::{ApiKeyScope, Callers, OperatorReach, Sensitivity};
 use frontdesk_tests::caller::all_methods;
 use http::Method;
 use prost_reflect::MessageDescriptor;
@@ -40,7 +40,8 @@ fn few_methods_are_open_to_strangers_and_visitors() {
         "IssueVisitorToken IssueVisitorChallenge SignIn CountInvitation OpenConversationLink \
          RateThroughLink CreateLoadTestSite DeleteLoadTestSite \
          RequestPasswordReset ReadPasswordLink UsePasswordLink SetUpSite DescribeWidgetHome \
-         CheckUnseenConversation SearchHelp ReadHelpArticle CountHelpOutcome CountGoal SyncCall",
+         CheckUnseenConversation SearchHelp ReadHelpArticle CountHelpOutcome CountGoal SyncCall \
+         UseSignInLink",
         |method| method.rules.callers() == Callers::Anybody,
     );
 }
@@ -57,7 +58,7 @@ fn few_methods_are_open_to_agents_and_their_bots() {
                SendTestPush ListOwnCannedReplies SetOwnCannedReply DeleteOwnCannedReply \
                GetOwnNotifications SetOwnNotifications DismissNotifications \
                DeleteOwnPushSubscription SetOnCall GetOwnEmailSignature SetOwnEmailSignature \
-               OfferCall GetCallRelay DecideAction";
+               OfferCall GetCallRelay DecideAction ListOwnSites SwitchToOwnSite";
     let all = format!(
         "{reading} {sending} {own} {READ_CONVERSATIONS} {WRITE_CONVERSATIONS} \
          {READ_CUSTOMERS} {WRITE_CUSTOMERS} {WRITE_ARTICLES} {USE_ROOMS} DeleteRoomMessage \
@@ -171,6 +172,8 @@ fn changes_and_reads_of_messages_are_audited() {
     // On call is part of the status, which the log does not record.
     let harmless = "TestChannel TestMailbox TestAppPush SetOnCall UploadImage EmailPasswordLink \
         CountCannedReplyUse";
+    // It is recorded as a sign-in, in the other site. The first one must not learn of it.
+    let switching = "SwitchToOwnSite";
 
     // Searched names could never be erased from the log. Opening a result is logged.
     let searches = "SearchConversations";
@@ -180,12 +183,36 @@ fn changes_and_reads_of_messages_are_audited() {
     };
 
     let all = format!(
-        "{without_effect} {harmless} {searches} {COPILOT} {USE_ROOMS} TestModel SendTestPush \
+        "{without_effect} {harmless} {switching} {searches} {COPILOT} {USE_ROOMS} TestModel SendTestPush \
          DismissNotifications ListProviderModels"
     );
     assert_only(&all, |method| {
         let needs_entry = method.verb != Method::GET || shows_messages(method);
         needs_entry && method.rules.callers() != Callers::Anybody && method.rules.audit.is_none()
+    });
+}
+
+#[test]
+fn operators_key_reaches_only_settings_and_reads_no_conversation_by_itself() {
+    let of_any_site = "GetConfiguration ApplyConfiguration ListConfigurationVersions \
+        GetConfigurationVersion CreateApiKey ListApiKeys RevokeApiKey CreateIdentitySecret \
+        ListIdentitySecrets RemoveIdentitySecret ListWebhooks CreateWebhookSecret SetWebhookHeaders \
+        TestWebhook RetryWebhook ReplayWebhook SkipWebhook";
+    let of_platform = "GetHealth ListAuditEntries GetAppPush ConnectApns ConnectFcm \
+        DisconnectAppPush SetAppPushText TestAppPush";
+    let is_open_to_operator = |method: &ApiMethod| {
+        method.rules.callers() == Callers::Operator
+            || method.rules.operator() != OperatorReach::Unspecified
+    };
+
+    assert_only(of_any_site, |method| method.rules.operator() == OperatorReach::AnySite);
+    assert_only(of_platform, |method| method.rules.operator() == OperatorReach::Platform);
+    // It also needs the buyer's JWT.
+    assert_only("ExportBuyer", |method| {
+        is_open_to_operator(method) && contains_events(method.descriptor.output())
+    });
+    assert_only("", |method| {
+        method.rules.callers() == Callers::Operator && method.rules.audit.is_none()
     });
 }
 

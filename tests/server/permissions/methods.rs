@@ -25,6 +25,7 @@ fn expected_rejection(method: &ApiMethod, caller: CallerKind) -> Option<ErrorCod
     let is_allowed = match (caller, method.rules.callers()) {
         (_, Callers::Anybody) => true,
         (CallerKind::Stranger, _) => return Some(ErrorCode::Unauthenticated),
+        (_, Callers::Operator) => false,
         (CallerKind::Person(CallerRole::Collaborator), Callers::Staff) => {
             method.rules.collaborators
         }
@@ -173,6 +174,8 @@ async fn every_method_writes_the_audit_entry_that_it_declares() {
     methods.retain(|method| !method.http_path.starts_with("/v1/profile/twoFactor:"));
     // Their entries are in the new site's log, which the desk's tests read.
     methods.retain(|method| !method.grpc_path.starts_with("/frontdesk.v1.SetupService/"));
+    // `test_operator_access.py` has an operator's key.
+    methods.retain(|method| method.rules.callers() != Callers::Operator);
     // A new password ends the caller's token.
     methods.sort_by_key(|method| method.descriptor.name() == "ChangeOwnPassword");
 
@@ -194,7 +197,7 @@ async fn every_method_rejects_an_unknown_field_and_names_it() {
     /// Field 999 with the value 1.
     const UNKNOWN_FIELD: [u8; 3] = [0xb8, 0x3e, 1];
     let fixture = PermissionFixture::start().await;
-    for method in all_methods() {
+    for method in all_methods().iter().filter(|m| m.rules.callers() != Callers::Operator) {
         let mut request = request_about_nothing(method);
         let message = [encode_request(method, &request), UNKNOWN_FIELD.into()].concat();
         request["misspelt"] = json!(true);

@@ -16,11 +16,13 @@ from websockets.sync.client import connect
 class AppDevice:
     """Devices with the same `customer` share an inbox. `rows` follows the schema's comments."""
 
-    def __init__(self, server, customer=None, **claims):
+    def __init__(self, server, customer=None, request=None, **claims):
+        """Without a request for its token, the server's own site signs the customer in."""
         self.server, self.customer = server, customer or f"buyer{next_number()}"
-        claims |= {"sub": self.customer, "exp": int(time.time()) + 600}
-        request = {"siteKey": server.ready["siteKey"]}
-        request["identityToken"] = jwt.encode(claims, server.identity_secret)
+        if not request:
+            claims |= {"sub": self.customer, "exp": int(time.time()) + 600}
+            request = {"siteKey": server.ready["siteKey"]}
+            request["identityToken"] = jwt.encode(claims, server.identity_secret)
         issued = server.call("POST", "/v1/auth:issueVisitorToken", request)
         self.token, self.visitor_id = issued["token"], issued["subject"]["id"]
         self.ids = count(1)

@@ -56,7 +56,9 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.MailboxService
 - frontdesk.v1.ModelService
 - frontdesk.v1.NotificationService
+- frontdesk.v1.OperatorService
 - frontdesk.v1.PasswordLinkService
+- frontdesk.v1.PlatformSignInService
 - frontdesk.v1.PushService
 - frontdesk.v1.QuestionService
 - frontdesk.v1.QueueStatusService

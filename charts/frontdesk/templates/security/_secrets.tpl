@@ -53,6 +53,7 @@
   (list "COURIER__SMTP_URL" (include "frontdesk.runs" (list $role "courier")) $email.name $email.smtpKey)
   (list "COURIER__IMAP_URL" (include "frontdesk.runs" (list $role "courier")) $email.name $email.imapKey)
   (list "TELEMETRY__ADMIN_TOKEN" (ne $role "load") $admin.name $admin.key)
+  (list "DESK__OPERATOR_KEY" (include "frontdesk.runs" (list $role "desk")) $root.Values.operatorKey.existingSecret.name $root.Values.operatorKey.existingSecret.key)
   (list "DESK__RELAY__SECRET" (include "frontdesk.runs" (list $role "desk")) $root.Values.relay.existingSecret.name $root.Values.relay.existingSecret.key)
   (list "DESK__SETUP__TOKEN" (and (include "frontdesk.runs" (list $role "desk")) (not $site)) (include "frontdesk.secretName" (list $root "setup")) (include "frontdesk.secretKey" (list $root "setup")))
   (list "DESK__SETUP__ADMIN_EMAIL" (and (include "frontdesk.runs" (list $role "desk")) $site) $setup.name $setup.emailKey)

@@ -24,6 +24,58 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// The sites in which an operator's key may call a method.
+type OperatorReach int32
+
+const (
+	OperatorReach_OPERATOR_REACH_UNSPECIFIED OperatorReach = 0
+	// Only with the name `_platform`, which stands for the settings that apply to all sites.
+	OperatorReach_OPERATOR_REACH_PLATFORM OperatorReach = 1
+	// With the name of any site, or with `_platform`.
+	OperatorReach_OPERATOR_REACH_ANY_SITE OperatorReach = 2
+)
+
+// Enum value maps for OperatorReach.
+var (
+	OperatorReach_name = map[int32]string{
+		0: "OPERATOR_REACH_UNSPECIFIED",
+		1: "OPERATOR_REACH_PLATFORM",
+		2: "OPERATOR_REACH_ANY_SITE",
+	}
+	OperatorReach_value = map[string]int32{
+		"OPERATOR_REACH_UNSPECIFIED": 0,
+		"OPERATOR_REACH_PLATFORM":    1,
+		"OPERATOR_REACH_ANY_SITE":    2,
+	}
+)
+
+func (x OperatorReach) Enum() *OperatorReach {
+	p := new(OperatorReach)
+	*p = x
+	return p
+}
+
+func (x OperatorReach) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (OperatorReach) Descriptor() protoreflect.EnumDescriptor {
+	return file_frontdesk_v1_access_proto_enumTypes[0].Descriptor()
+}
+
+func (OperatorReach) Type() protoreflect.EnumType {
+	return &file_frontdesk_v1_access_proto_enumTypes[0]
+}
+
+func (x OperatorReach) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use OperatorReach.Descriptor instead.
+func (OperatorReach) EnumDescriptor() ([]byte, []int) {
+	return file_frontdesk_v1_access_proto_rawDescGZIP(), []int{0}
+}
+
 // The demands of a method besides the caller's role. A sign-in is recent for 30 minutes, unless the
 // operator has set another time. After that, the answer is PERMISSION_DENIED with the reason
 // `recent_sign_in_required`, and Error.details has the caller's `email`. Sign in again, and repeat
@@ -72,11 +124,11 @@ func (x Sensitivity) String() string {
 }
 
 func (Sensitivity) Descriptor() protoreflect.EnumDescriptor {
-	return file_frontdesk_v1_access_proto_enumTypes[0].Descriptor()
+	return file_frontdesk_v1_access_proto_enumTypes[1].Descriptor()
 }
 
 func (Sensitivity) Type() protoreflect.EnumType {
-	return &file_frontdesk_v1_access_proto_enumTypes[0]
+	return &file_frontdesk_v1_access_proto_enumTypes[1]
 }
 
 func (x Sensitivity) Number() protoreflect.EnumNumber {
@@ -85,7 +137,7 @@ func (x Sensitivity) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Sensitivity.Descriptor instead.
 func (Sensitivity) EnumDescriptor() ([]byte, []int) {
-	return file_frontdesk_v1_access_proto_rawDescGZIP(), []int{0}
+	return file_frontdesk_v1_access_proto_rawDescGZIP(), []int{1}
 }
 
 // The people who may call a method. They send `authorization: Bearer TOKEN`, and see only the site
@@ -101,6 +153,8 @@ const (
 	// Supervisors and administrators.
 	Callers_CALLERS_SUPERVISORS    Callers = 3
 	Callers_CALLERS_ADMINISTRATORS Callers = 4
+	// Only an operator's key, which belongs to no site.
+	Callers_CALLERS_OPERATOR Callers = 5
 )
 
 // Enum value maps for Callers.
@@ -111,6 +165,7 @@ var (
 		2: "CALLERS_STAFF",
 		3: "CALLERS_SUPERVISORS",
 		4: "CALLERS_ADMINISTRATORS",
+		5: "CALLERS_OPERATOR",
 	}
 	Callers_value = map[string]int32{
 		"CALLERS_UNSPECIFIED":    0,
@@ -118,6 +173,7 @@ var (
 		"CALLERS_STAFF":          2,
 		"CALLERS_SUPERVISORS":    3,
 		"CALLERS_ADMINISTRATORS": 4,
+		"CALLERS_OPERATOR":       5,
 	}
 )
 
@@ -132,11 +188,11 @@ func (x Callers) String() string {
 }
 
 func (Callers) Descriptor() protoreflect.EnumDescriptor {
-	return file_frontdesk_v1_access_proto_enumTypes[1].Descriptor()
+	return file_frontdesk_v1_access_proto_enumTypes[2].Descriptor()
 }
 
 func (Callers) Type() protoreflect.EnumType {
-	return &file_frontdesk_v1_access_proto_enumTypes[1]
+	return &file_frontdesk_v1_access_proto_enumTypes[2]
 }
 
 func (x Callers) Number() protoreflect.EnumNumber {
@@ -145,7 +201,7 @@ func (x Callers) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Callers.Descriptor instead.
 func (Callers) EnumDescriptor() ([]byte, []int) {
-	return file_frontdesk_v1_access_proto_rawDescGZIP(), []int{1}
+	return file_frontdesk_v1_access_proto_rawDescGZIP(), []int{2}
 }
 
 // A limit that a call counts against. If it is reached, the answer is RESOURCE_EXHAUSTED.
@@ -196,11 +252,11 @@ func (x Budget) String() string {
 }
 
 func (Budget) Descriptor() protoreflect.EnumDescriptor {
-	return file_frontdesk_v1_access_proto_enumTypes[2].Descriptor()
+	return file_frontdesk_v1_access_proto_enumTypes[3].Descriptor()
 }
 
 func (Budget) Type() protoreflect.EnumType {
-	return &file_frontdesk_v1_access_proto_enumTypes[2]
+	return &file_frontdesk_v1_access_proto_enumTypes[3]
 }
 
 func (x Budget) Number() protoreflect.EnumNumber {
@@ -209,7 +265,7 @@ func (x Budget) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Budget.Descriptor instead.
 func (Budget) EnumDescriptor() ([]byte, []int) {
-	return file_frontdesk_v1_access_proto_rawDescGZIP(), []int{2}
+	return file_frontdesk_v1_access_proto_rawDescGZIP(), []int{3}
 }
 
 // A permission of an API key. Each method names the scope that opens it. The server rejects other
@@ -325,11 +381,11 @@ func (x ApiKeyScope) String() string {
 }
 
 func (ApiKeyScope) Descriptor() protoreflect.EnumDescriptor {
-	return file_frontdesk_v1_access_proto_enumTypes[3].Descriptor()
+	return file_frontdesk_v1_access_proto_enumTypes[4].Descriptor()
 }
 
 func (ApiKeyScope) Type() protoreflect.EnumType {
-	return &file_frontdesk_v1_access_proto_enumTypes[3]
+	return &file_frontdesk_v1_access_proto_enumTypes[4]
 }
 
 func (x ApiKeyScope) Number() protoreflect.EnumNumber {
@@ -338,7 +394,7 @@ func (x ApiKeyScope) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ApiKeyScope.Descriptor instead.
 func (ApiKeyScope) EnumDescriptor() ([]byte, []int) {
-	return file_frontdesk_v1_access_proto_rawDescGZIP(), []int{3}
+	return file_frontdesk_v1_access_proto_rawDescGZIP(), []int{4}
 }
 
 // How a method appears to the AI tools that connect to `/v1/mcp`. Its arguments are fields of the
@@ -449,8 +505,11 @@ type CallRules struct {
 	// Opens the method to a sign-in with a password that Frontdesk has generated. Everything else
 	// answers such a token with PERMISSION_DENIED and the reason `own_password_required`.
 	GeneratedPassword bool `protobuf:"varint,10,opt,name=generated_password,json=generatedPassword,proto3" json:"generated_password,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Opens a method of a site to the operator, who appends the site's name to their key, as in
+	// `fdo_SECRET@tea-shop`. The method must return nothing of a conversation or a customer.
+	Operator      OperatorReach `protobuf:"varint,11,opt,name=operator,proto3,enum=frontdesk.v1.OperatorReach" json:"operator,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallRules) Reset() {
@@ -551,6 +610,13 @@ func (x *CallRules) GetGeneratedPassword() bool {
 		return x.GeneratedPassword
 	}
 	return false
+}
+
+func (x *CallRules) GetOperator() OperatorReach {
+	if x != nil {
+		return x.Operator
+	}
+	return OperatorReach_OPERATOR_REACH_UNSPECIFIED
 }
 
 // The audit log's entry for a call. It is stored before the call is carried out. Its subject is the
@@ -660,7 +726,7 @@ const file_frontdesk_v1_access_proto_rawDesc = "" +
 	"\vdescription\x18\x02 \x01(\tR\vdescription\x12\x1a\n" +
 	"\brequired\x18\x03 \x03(\tR\brequired\x12\x1a\n" +
 	"\boptional\x18\x04 \x03(\tR\boptional\x12\x1b\n" +
-	"\tread_only\x18\x05 \x01(\bR\breadOnly\"\xcd\x03\n" +
+	"\tread_only\x18\x05 \x01(\bR\breadOnly\"\x86\x04\n" +
 	"\tCallRules\x12/\n" +
 	"\acallers\x18\x01 \x01(\x0e2\x15.frontdesk.v1.CallersR\acallers\x12/\n" +
 	"\x05scope\x18\x02 \x01(\x0e2\x19.frontdesk.v1.ApiKeyScopeR\x05scope\x12!\n" +
@@ -672,24 +738,30 @@ const file_frontdesk_v1_access_proto_rawDesc = "" +
 	"\rcollaborators\x18\b \x01(\bR\rcollaborators\x12;\n" +
 	"\vsensitivity\x18\t \x01(\x0e2\x19.frontdesk.v1.SensitivityR\vsensitivity\x12-\n" +
 	"\x12generated_password\x18\n" +
-	" \x01(\bR\x11generatedPassword\"\\\n" +
+	" \x01(\bR\x11generatedPassword\x127\n" +
+	"\boperator\x18\v \x01(\x0e2\x1b.frontdesk.v1.OperatorReachR\boperator\"\\\n" +
 	"\tAuditRule\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12\x18\n" +
 	"\adetails\x18\x02 \x03(\tR\adetails\x12\x1d\n" +
 	"\n" +
-	"by_handler\x18\x03 \x01(\bR\tbyHandler*\xa1\x01\n" +
+	"by_handler\x18\x03 \x01(\bR\tbyHandler*i\n" +
+	"\rOperatorReach\x12\x1e\n" +
+	"\x1aOPERATOR_REACH_UNSPECIFIED\x10\x00\x12\x1b\n" +
+	"\x17OPERATOR_REACH_PLATFORM\x10\x01\x12\x1b\n" +
+	"\x17OPERATOR_REACH_ANY_SITE\x10\x02*\xa1\x01\n" +
 	"\vSensitivity\x12\x1b\n" +
 	"\x17SENSITIVITY_UNSPECIFIED\x10\x00\x12\x1e\n" +
 	"\x1aSENSITIVITY_RECENT_SIGN_IN\x10\x01\x12\x16\n" +
 	"\x12SENSITIVITY_NOTICE\x10\x02\x12!\n" +
 	"\x1dSENSITIVITY_NOTICE_FOR_SERIES\x10\x03\x12\x1a\n" +
-	"\x16SENSITIVITY_BY_HANDLER\x10\x04*\x7f\n" +
+	"\x16SENSITIVITY_BY_HANDLER\x10\x04*\x95\x01\n" +
 	"\aCallers\x12\x17\n" +
 	"\x13CALLERS_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fCALLERS_ANYBODY\x10\x01\x12\x11\n" +
 	"\rCALLERS_STAFF\x10\x02\x12\x17\n" +
 	"\x13CALLERS_SUPERVISORS\x10\x03\x12\x1a\n" +
-	"\x16CALLERS_ADMINISTRATORS\x10\x04*\x9e\x01\n" +
+	"\x16CALLERS_ADMINISTRATORS\x10\x04\x12\x14\n" +
+	"\x10CALLERS_OPERATOR\x10\x05*\x9e\x01\n" +
 	"\x06Budget\x12\x16\n" +
 	"\x12BUDGET_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18BUDGET_EXPENSIVE_QUERIES\x10\x01\x12\x1a\n" +
@@ -735,33 +807,35 @@ func file_frontdesk_v1_access_proto_rawDescGZIP() []byte {
 	return file_frontdesk_v1_access_proto_rawDescData
 }
 
-var file_frontdesk_v1_access_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_frontdesk_v1_access_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
 var file_frontdesk_v1_access_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_frontdesk_v1_access_proto_goTypes = []any{
-	(Sensitivity)(0),                   // 0: frontdesk.v1.Sensitivity
-	(Callers)(0),                       // 1: frontdesk.v1.Callers
-	(Budget)(0),                        // 2: frontdesk.v1.Budget
-	(ApiKeyScope)(0),                   // 3: frontdesk.v1.ApiKeyScope
-	(*McpToolOption)(nil),              // 4: frontdesk.v1.McpToolOption
-	(*CallRules)(nil),                  // 5: frontdesk.v1.CallRules
-	(*AuditRule)(nil),                  // 6: frontdesk.v1.AuditRule
-	(*descriptorpb.MethodOptions)(nil), // 7: google.protobuf.MethodOptions
+	(OperatorReach)(0),                 // 0: frontdesk.v1.OperatorReach
+	(Sensitivity)(0),                   // 1: frontdesk.v1.Sensitivity
+	(Callers)(0),                       // 2: frontdesk.v1.Callers
+	(Budget)(0),                        // 3: frontdesk.v1.Budget
+	(ApiKeyScope)(0),                   // 4: frontdesk.v1.ApiKeyScope
+	(*McpToolOption)(nil),              // 5: frontdesk.v1.McpToolOption
+	(*CallRules)(nil),                  // 6: frontdesk.v1.CallRules
+	(*AuditRule)(nil),                  // 7: frontdesk.v1.AuditRule
+	(*descriptorpb.MethodOptions)(nil), // 8: google.protobuf.MethodOptions
 }
 var file_frontdesk_v1_access_proto_depIdxs = []int32{
-	1, // 0: frontdesk.v1.CallRules.callers:type_name -> frontdesk.v1.Callers
-	3, // 1: frontdesk.v1.CallRules.scope:type_name -> frontdesk.v1.ApiKeyScope
-	2, // 2: frontdesk.v1.CallRules.budget:type_name -> frontdesk.v1.Budget
-	6, // 3: frontdesk.v1.CallRules.audit:type_name -> frontdesk.v1.AuditRule
-	0, // 4: frontdesk.v1.CallRules.sensitivity:type_name -> frontdesk.v1.Sensitivity
-	7, // 5: frontdesk.v1.rules:extendee -> google.protobuf.MethodOptions
-	7, // 6: frontdesk.v1.mcp_tool:extendee -> google.protobuf.MethodOptions
-	5, // 7: frontdesk.v1.rules:type_name -> frontdesk.v1.CallRules
-	4, // 8: frontdesk.v1.mcp_tool:type_name -> frontdesk.v1.McpToolOption
-	9, // [9:9] is the sub-list for method output_type
-	9, // [9:9] is the sub-list for method input_type
-	7, // [7:9] is the sub-list for extension type_name
-	5, // [5:7] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	2,  // 0: frontdesk.v1.CallRules.callers:type_name -> frontdesk.v1.Callers
+	4,  // 1: frontdesk.v1.CallRules.scope:type_name -> frontdesk.v1.ApiKeyScope
+	3,  // 2: frontdesk.v1.CallRules.budget:type_name -> frontdesk.v1.Budget
+	7,  // 3: frontdesk.v1.CallRules.audit:type_name -> frontdesk.v1.AuditRule
+	1,  // 4: frontdesk.v1.CallRules.sensitivity:type_name -> frontdesk.v1.Sensitivity
+	0,  // 5: frontdesk.v1.CallRules.operator:type_name -> frontdesk.v1.OperatorReach
+	8,  // 6: frontdesk.v1.rules:extendee -> google.protobuf.MethodOptions
+	8,  // 7: frontdesk.v1.mcp_tool:extendee -> google.protobuf.MethodOptions
+	6,  // 8: frontdesk.v1.rules:type_name -> frontdesk.v1.CallRules
+	5,  // 9: frontdesk.v1.mcp_tool:type_name -> frontdesk.v1.McpToolOption
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	8,  // [8:10] is the sub-list for extension type_name
+	6,  // [6:8] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_frontdesk_v1_access_proto_init() }
@@ -774,7 +848,7 @@ func file_frontdesk_v1_access_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_frontdesk_v1_access_proto_rawDesc), len(file_frontdesk_v1_access_proto_rawDesc)),
-			NumEnums:      4,
+			NumEnums:      5,
 			NumMessages:   3,
 			NumExtensions: 2,
 			NumServices:   0,

@@ -439,13 +439,13 @@ const file_frontdesk_v1_api_keys_proto_rawDesc = "" +
 	"\x13ListApiKeysResponse\x12(\n" +
 	"\x04keys\x18\x01 \x03(\v2\x14.frontdesk.v1.ApiKeyR\x04keys\",\n" +
 	"\x13RevokeApiKeyRequest\x12\x15\n" +
-	"\x06key_id\x18\x01 \x01(\tR\x05keyId2\x8b\x03\n" +
-	"\rApiKeyService\x12\x89\x01\n" +
-	"\fCreateApiKey\x12!.frontdesk.v1.CreateApiKeyRequest\x1a\".frontdesk.v1.CreateApiKeyResponse\"2\x82\xb5\x18\x18\b\x042\x12\n" +
-	"\x0ecreate_api_key\x18\x01H\x02\x82\xd3\xe4\x93\x02\x10:\x01*\"\v/v1/apiKeys\x12m\n" +
-	"\vListApiKeys\x12 .frontdesk.v1.ListApiKeysRequest\x1a!.frontdesk.v1.ListApiKeysResponse\"\x19\x82\xb5\x18\x02\b\x04\x82\xd3\xe4\x93\x02\r\x12\v/v1/apiKeys\x12\x7f\n" +
-	"\fRevokeApiKey\x12!.frontdesk.v1.RevokeApiKeyRequest\x1a\x14.frontdesk.v1.ApiKey\"6\x82\xb5\x18\x16\b\x042\x12\n" +
-	"\x0erevoke_api_key\x18\x01\x82\xd3\xe4\x93\x02\x16*\x14/v1/apiKeys/{key_id}B\x9a\x01\n" +
+	"\x06key_id\x18\x01 \x01(\tR\x05keyId2\x92\x03\n" +
+	"\rApiKeyService\x12\x8b\x01\n" +
+	"\fCreateApiKey\x12!.frontdesk.v1.CreateApiKeyRequest\x1a\".frontdesk.v1.CreateApiKeyResponse\"4\x82\xb5\x18\x1a\b\x042\x12\n" +
+	"\x0ecreate_api_key\x18\x01H\x02X\x02\x82\xd3\xe4\x93\x02\x10:\x01*\"\v/v1/apiKeys\x12o\n" +
+	"\vListApiKeys\x12 .frontdesk.v1.ListApiKeysRequest\x1a!.frontdesk.v1.ListApiKeysResponse\"\x1b\x82\xb5\x18\x04\b\x04X\x02\x82\xd3\xe4\x93\x02\r\x12\v/v1/apiKeys\x12\x81\x01\n" +
+	"\fRevokeApiKey\x12!.frontdesk.v1.RevokeApiKeyRequest\x1a\x14.frontdesk.v1.ApiKey\"8\x82\xb5\x18\x18\b\x042\x12\n" +
+	"\x0erevoke_api_key\x18\x01X\x02\x82\xd3\xe4\x93\x02\x16*\x14/v1/apiKeys/{key_id}B\x9a\x01\n" +
 	"\x10com.frontdesk.v1B\fApiKeysProtoP\x01Z'frontdesk.example/frontdesk/frontdeskv1\xa2\x02\x03FXX\xaa\x02\fFrontdesk.V1\xca\x02\fFrontdesk\\V1\xe2\x02\x18Frontdesk\\V1\\GPBMetadata\xea\x02\rFrontdesk::V1b\x06proto3"
 
 var (

@@ -33,7 +33,7 @@ const (
 // Manages API keys.
 type ApiKeyServiceClient interface {
 	// Creates an API key for a bot, and the bot's account if it does not exist. A site has at most
-	// 100 keys.
+	// 100 keys. In `_platform` it creates a further operator's key, which has no scopes.
 	CreateApiKey(ctx context.Context, in *CreateApiKeyRequest, opts ...grpc.CallOption) (*CreateApiKeyResponse, error)
 	// Lists the site's API keys, oldest first.
 	ListApiKeys(ctx context.Context, in *ListApiKeysRequest, opts ...grpc.CallOption) (*ListApiKeysResponse, error)
@@ -88,7 +88,7 @@ func (c *apiKeyServiceClient) RevokeApiKey(ctx context.Context, in *RevokeApiKey
 // Manages API keys.
 type ApiKeyServiceServer interface {
 	// Creates an API key for a bot, and the bot's account if it does not exist. A site has at most
-	// 100 keys.
+	// 100 keys. In `_platform` it creates a further operator's key, which has no scopes.
 	CreateApiKey(context.Context, *CreateApiKeyRequest) (*CreateApiKeyResponse, error)
 	// Lists the site's API keys, oldest first.
 	ListApiKeys(context.Context, *ListApiKeysRequest) (*ListApiKeysResponse, error)

@@ -786,20 +786,20 @@ const file_frontdesk_v1_app_push_proto_rawDesc = "" +
 	"\bplatform\x18\x01 \x01(\x0e2\x1c.frontdesk.v1.DevicePlatformR\bplatform\x12\x14\n" +
 	"\x05token\x18\x02 \x01(\tR\x05token\x12\x1a\n" +
 	"\blanguage\x18\x03 \x01(\tR\blanguage\x12?\n" +
-	"\rregistered_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\fregisteredAt2\x89\b\n" +
-	"\x0eAppPushService\x12e\n" +
+	"\rregistered_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\fregisteredAt2\x95\b\n" +
+	"\x0eAppPushService\x12g\n" +
 	"\n" +
-	"GetAppPush\x12\x1f.frontdesk.v1.GetAppPushRequest\x1a\x1b.frontdesk.v1.AppPushStatus\"\x19\x82\xb5\x18\x02\b\x04\x82\xd3\xe4\x93\x02\r\x12\v/v1/appPush\x12\x8e\x01\n" +
-	"\vConnectApns\x12 .frontdesk.v1.ConnectApnsRequest\x1a\x1b.frontdesk.v1.AppPushStatus\"@\x82\xb5\x18\x1a\b\x042\x14\n" +
-	"\x10connect_app_push\x18\x01H\x02\x82\xd3\xe4\x93\x02\x1c:\x01*\"\x17/v1/appPush:connectApns\x12\x8b\x01\n" +
+	"GetAppPush\x12\x1f.frontdesk.v1.GetAppPushRequest\x1a\x1b.frontdesk.v1.AppPushStatus\"\x1b\x82\xb5\x18\x04\b\x04X\x01\x82\xd3\xe4\x93\x02\r\x12\v/v1/appPush\x12\x90\x01\n" +
+	"\vConnectApns\x12 .frontdesk.v1.ConnectApnsRequest\x1a\x1b.frontdesk.v1.AppPushStatus\"B\x82\xb5\x18\x1c\b\x042\x14\n" +
+	"\x10connect_app_push\x18\x01H\x02X\x01\x82\xd3\xe4\x93\x02\x1c:\x01*\"\x17/v1/appPush:connectApns\x12\x8d\x01\n" +
 	"\n" +
-	"ConnectFcm\x12\x1f.frontdesk.v1.ConnectFcmRequest\x1a\x1b.frontdesk.v1.AppPushStatus\"?\x82\xb5\x18\x1a\b\x042\x14\n" +
-	"\x10connect_app_push\x18\x01H\x02\x82\xd3\xe4\x93\x02\x1b:\x01*\"\x16/v1/appPush:connectFcm\x12\x9c\x01\n" +
-	"\x11DisconnectAppPush\x12&.frontdesk.v1.DisconnectAppPushRequest\x1a\x1b.frontdesk.v1.AppPushStatus\"B\x82\xb5\x18\x1d\b\x042\x17\n" +
-	"\x13disconnect_app_push\x18\x01H\x01\x82\xd3\xe4\x93\x02\x1b:\x01*\"\x16/v1/appPush:disconnect\x12\x8f\x01\n" +
-	"\x0eSetAppPushText\x12#.frontdesk.v1.SetAppPushTextRequest\x1a\x1b.frontdesk.v1.AppPushStatus\";\x82\xb5\x18\x19\b\x042\x15\n" +
-	"\x11set_app_push_text\x18\x01\x82\xd3\xe4\x93\x02\x18:\x01*\"\x13/v1/appPush:setText\x12y\n" +
-	"\vTestAppPush\x12 .frontdesk.v1.TestAppPushRequest\x1a!.frontdesk.v1.TestAppPushResponse\"%\x82\xb5\x18\x06\b\x04 \x04(-\x82\xd3\xe4\x93\x02\x15:\x01*\"\x10/v1/appPush:test\x12\xc4\x01\n" +
+	"ConnectFcm\x12\x1f.frontdesk.v1.ConnectFcmRequest\x1a\x1b.frontdesk.v1.AppPushStatus\"A\x82\xb5\x18\x1c\b\x042\x14\n" +
+	"\x10connect_app_push\x18\x01H\x02X\x01\x82\xd3\xe4\x93\x02\x1b:\x01*\"\x16/v1/appPush:connectFcm\x12\x9e\x01\n" +
+	"\x11DisconnectAppPush\x12&.frontdesk.v1.DisconnectAppPushRequest\x1a\x1b.frontdesk.v1.AppPushStatus\"D\x82\xb5\x18\x1f\b\x042\x17\n" +
+	"\x13disconnect_app_push\x18\x01H\x01X\x01\x82\xd3\xe4\x93\x02\x1b:\x01*\"\x16/v1/appPush:disconnect\x12\x91\x01\n" +
+	"\x0eSetAppPushText\x12#.frontdesk.v1.SetAppPushTextRequest\x1a\x1b.frontdesk.v1.AppPushStatus\"=\x82\xb5\x18\x1b\b\x042\x15\n" +
+	"\x11set_app_push_text\x18\x01X\x01\x82\xd3\xe4\x93\x02\x18:\x01*\"\x13/v1/appPush:setText\x12{\n" +
+	"\vTestAppPush\x12 .frontdesk.v1.TestAppPushRequest\x1a!.frontdesk.v1.TestAppPushResponse\"'\x82\xb5\x18\b\b\x04 \x04(-X\x01\x82\xd3\xe4\x93\x02\x15:\x01*\"\x10/v1/appPush:test\x12\xc4\x01\n" +
 	"\x15DeleteCustomerDevices\x12*.frontdesk.v1.DeleteCustomerDevicesRequest\x1a+.frontdesk.v1.DeleteCustomerDevicesResponse\"R\x82\xb5\x18#\b\x04\x10\b(\x142\x1b\n" +
 	"\x17delete_customer_devices\x18\x01\x82\xd3\xe4\x93\x02%*#/v1/customers/{customer_id}/devicesB\x9a\x01\n" +
 	"\x10com.frontdesk.v1B\fAppPushProtoP\x01Z'frontdesk.example/frontdesk/frontdeskv1\xa2\x02\x03FXX\xaa\x02\fFrontdesk.V1\xca\x02\fFrontdesk\\V1\xe2\x02\x18Frontdesk\\V1\\GPBMetadata\xea\x02\rFrontdesk::V1b\x06proto3"

@@ -406,9 +406,9 @@ const file_frontdesk_v1_audit_proto_rawDesc = "" +
 	"\adetails\x18\x06 \x01(\tR\adetails\x12'\n" +
 	"\x0fnetwork_address\x18\a \x01(\tR\x0enetworkAddress\x12\x1d\n" +
 	"\n" +
-	"actor_role\x18\b \x01(\tR\tactorRole2\x96\x01\n" +
-	"\fAuditService\x12\x85\x01\n" +
-	"\x10ListAuditEntries\x12%.frontdesk.v1.ListAuditEntriesRequest\x1a&.frontdesk.v1.ListAuditEntriesResponse\"\"\x82\xb5\x18\x06\b\x04\x10\x0e \x01\x82\xd3\xe4\x93\x02\x12\x12\x10/v1/auditEntriesB\x98\x01\n" +
+	"actor_role\x18\b \x01(\tR\tactorRole2\x98\x01\n" +
+	"\fAuditService\x12\x87\x01\n" +
+	"\x10ListAuditEntries\x12%.frontdesk.v1.ListAuditEntriesRequest\x1a&.frontdesk.v1.ListAuditEntriesResponse\"$\x82\xb5\x18\b\b\x04\x10\x0e \x01X\x01\x82\xd3\xe4\x93\x02\x12\x12\x10/v1/auditEntriesB\x98\x01\n" +
 	"\x10com.frontdesk.v1B\n" +
 	"AuditProtoP\x01Z'frontdesk.example/frontdesk/frontdeskv1\xa2\x02\x03FXX\xaa\x02\fFrontdesk.V1\xca\x02\fFrontdesk\\V1\xe2\x02\x18Frontdesk\\V1\\GPBMetadata\xea\x02\rFrontdesk::V1b\x06proto3"
 

@@ -46,6 +46,9 @@ type IssueVisitorTokenRequest struct {
 	//   attributes  optional; at most 32 strings, numbers or booleans, together 4 KiB as JSON
 	//   aud, nbf    optional; `aud` must contain the site's name
 	//
+	// The platform can sign a JWT too. It needs `aud`: either one site's name, or `_platform` for all
+	// sites and for the buyer's inbox across them. Its `sub` has at most 245 bytes.
+	//
 	// A rejected JWT gets UNAUTHENTICATED (HTTP 401) with one of these values of Error.reason:
 	//
 	//   identity_malformed       it is not a JWT

@@ -1213,13 +1213,13 @@ const file_frontdesk_v1_configuration_proto_rawDesc = "" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12<\n" +
 	"\flast_seen_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"lastSeenAt\x12\x18\n" +
-	"\aallowed\x18\x03 \x01(\bR\aallowed2\x95\a\n" +
-	"\x14ConfigurationService\x12y\n" +
-	"\x10GetConfiguration\x12%.frontdesk.v1.GetConfigurationRequest\x1a\x1b.frontdesk.v1.Configuration\"!\x82\xb5\x18\x04\b\x04\x10\x03\x82\xd3\xe4\x93\x02\x13\x12\x11/v1/configuration\x12\xb3\x01\n" +
-	"\x12ApplyConfiguration\x12'.frontdesk.v1.ApplyConfigurationRequest\x1a(.frontdesk.v1.ApplyConfigurationResponse\"J\x82\xb5\x18$\b\x04\x10\x03(\xac\x022\x17\n" +
-	"\x13apply_configuration\x18\x018\x01H\x04\x82\xd3\xe4\x93\x02\x1c:\x01*\"\x17/v1/configuration:apply\x12\xa6\x01\n" +
-	"\x19ListConfigurationVersions\x12..frontdesk.v1.ListConfigurationVersionsRequest\x1a/.frontdesk.v1.ListConfigurationVersionsResponse\"(\x82\xb5\x18\x02\b\x04\x82\xd3\xe4\x93\x02\x1c\x12\x1a/v1/configuration/versions\x12\x98\x01\n" +
-	"\x17GetConfigurationVersion\x12,.frontdesk.v1.GetConfigurationVersionRequest\x1a\x1b.frontdesk.v1.Configuration\"2\x82\xb5\x18\x02\b\x04\x82\xd3\xe4\x93\x02&\x12$/v1/configuration/versions/{version}\x12\x96\x01\n" +
+	"\aallowed\x18\x03 \x01(\bR\aallowed2\x9d\a\n" +
+	"\x14ConfigurationService\x12{\n" +
+	"\x10GetConfiguration\x12%.frontdesk.v1.GetConfigurationRequest\x1a\x1b.frontdesk.v1.Configuration\"#\x82\xb5\x18\x06\b\x04\x10\x03X\x02\x82\xd3\xe4\x93\x02\x13\x12\x11/v1/configuration\x12\xb5\x01\n" +
+	"\x12ApplyConfiguration\x12'.frontdesk.v1.ApplyConfigurationRequest\x1a(.frontdesk.v1.ApplyConfigurationResponse\"L\x82\xb5\x18&\b\x04\x10\x03(\xac\x022\x17\n" +
+	"\x13apply_configuration\x18\x018\x01H\x04X\x02\x82\xd3\xe4\x93\x02\x1c:\x01*\"\x17/v1/configuration:apply\x12\xa8\x01\n" +
+	"\x19ListConfigurationVersions\x12..frontdesk.v1.ListConfigurationVersionsRequest\x1a/.frontdesk.v1.ListConfigurationVersionsResponse\"*\x82\xb5\x18\x04\b\x04X\x02\x82\xd3\xe4\x93\x02\x1c\x12\x1a/v1/configuration/versions\x12\x9a\x01\n" +
+	"\x17GetConfigurationVersion\x12,.frontdesk.v1.GetConfigurationVersionRequest\x1a\x1b.frontdesk.v1.Configuration\"4\x82\xb5\x18\x04\b\x04X\x02\x82\xd3\xe4\x93\x02&\x12$/v1/configuration/versions/{version}\x12\x96\x01\n" +
 	"\x0fPreviewHolidays\x12$.frontdesk.v1.PreviewHolidaysRequest\x1a%.frontdesk.v1.PreviewHolidaysResponse\"6\x82\xb5\x18\x06\b\x04\x10\x038\x01\x82\xd3\xe4\x93\x02&:\x01*\"!/v1/configuration:previewHolidays\x12o\n" +
 	"\x0eGetSetupStatus\x12#.frontdesk.v1.GetSetupStatusRequest\x1a\x19.frontdesk.v1.SetupStatus\"\x1d\x82\xb5\x18\x02\b\x04\x82\xd3\xe4\x93\x02\x11\x12\x0f/v1/setupStatusB\xa0\x01\n" +
 	"\x10com.frontdesk.v1B\x12ConfigurationProtoP\x01Z'frontdesk.example/frontdesk/frontdeskv1\xa2\x02\x03FXX\xaa\x02\fFrontdesk.V1\xca\x02\fFrontdesk\\V1\xe2\x02\x18Frontdesk\\V1\\GPBMetadata\xea\x02\rFrontdesk::V1b\x06proto3"

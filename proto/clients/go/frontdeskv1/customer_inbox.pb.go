@@ -244,7 +244,12 @@ type CustomerInboxRow struct {
 	// higher, or if that is equal and its `read_seq` is higher.
 	HeadSeq uint32 `protobuf:"varint,9,opt,name=head_seq,json=headSeq,proto3" json:"head_seq,omitempty"`
 	// The customer has read up to this event.
-	ReadSeq       uint32 `protobuf:"varint,10,opt,name=read_seq,json=readSeq,proto3" json:"read_seq,omitempty"`
+	ReadSeq uint32 `protobuf:"varint,10,opt,name=read_seq,json=readSeq,proto3" json:"read_seq,omitempty"`
+	// Only in a buyer's inbox across sites: the key of the conversation's site. To open the
+	// conversation, get a token with this key and her JWT, and connect with it.
+	SiteKey string `protobuf:"bytes,11,opt,name=site_key,json=siteKey,proto3" json:"site_key,omitempty"`
+	// Only with `site_key`: the name of that site, as customers see it.
+	SiteTitle     string `protobuf:"bytes,12,opt,name=site_title,json=siteTitle,proto3" json:"site_title,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -347,6 +352,20 @@ func (x *CustomerInboxRow) GetReadSeq() uint32 {
 		return x.ReadSeq
 	}
 	return 0
+}
+
+func (x *CustomerInboxRow) GetSiteKey() string {
+	if x != nil {
+		return x.SiteKey
+	}
+	return ""
+}
+
+func (x *CustomerInboxRow) GetSiteTitle() string {
+	if x != nil {
+		return x.SiteTitle
+	}
+	return ""
 }
 
 // The newest message of a conversation, as a list shows it.
@@ -455,7 +474,7 @@ const file_frontdesk_v1_customer_inbox_proto_rawDesc = "" +
 	"\funread_total\x18\x03 \x01(\rR\vunreadTotal\x12&\n" +
 	"\x0fnext_page_token\x18\x04 \x01(\tR\rnextPageToken\x12\x1f\n" +
 	"\vis_snapshot\x18\x05 \x01(\bR\n" +
-	"isSnapshot\"\x86\x04\n" +
+	"isSnapshot\"\xc0\x04\n" +
 	"\x10CustomerInboxRow\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\tR\x0econversationId\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -469,7 +488,10 @@ const file_frontdesk_v1_customer_inbox_proto_rawDesc = "" +
 	"\x0ecustomer_state\x18\b \x01(\x0e2\x1b.frontdesk.v1.CustomerStateR\rcustomerState\x12\x19\n" +
 	"\bhead_seq\x18\t \x01(\rR\aheadSeq\x12\x19\n" +
 	"\bread_seq\x18\n" +
-	" \x01(\rR\areadSeq\x1a=\n" +
+	" \x01(\rR\areadSeq\x12\x19\n" +
+	"\bsite_key\x18\v \x01(\tR\asiteKey\x12\x1d\n" +
+	"\n" +
+	"site_title\x18\f \x01(\tR\tsiteTitle\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc6\x01\n" +

@@ -1038,6 +1038,8 @@ type ExportCustomerPage struct {
 	RelatedCustomerIds []string `protobuf:"bytes,7,rep,name=related_customer_ids,json=relatedCustomerIds,proto3" json:"related_customer_ids,omitempty"`
 	// As in EraseCustomerResponse. They are for the administrator, so do not pass them on.
 	Leftovers []*Leftover `protobuf:"bytes,8,rep,name=leftovers,proto3" json:"leftovers,omitempty"`
+	// Only in ExportBuyer: the site of this page and of those that follow.
+	Site string `protobuf:"bytes,9,opt,name=site,proto3" json:"site,omitempty"`
 	// The customer's emails that did not become messages.
 	KeptOutEmails []*KeptOutEmail `protobuf:"bytes,420,rep,name=kept_out_emails,json=keptOutEmails,proto3" json:"kept_out_emails,omitempty"`
 	// Only with `include_notes`. They may name other people, so read them before you pass them on.
@@ -1136,6 +1138,13 @@ func (x *ExportCustomerPage) GetLeftovers() []*Leftover {
 		return x.Leftovers
 	}
 	return nil
+}
+
+func (x *ExportCustomerPage) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
 }
 
 func (x *ExportCustomerPage) GetKeptOutEmails() []*KeptOutEmail {
@@ -1682,7 +1691,7 @@ const file_frontdesk_v1_customers_proto_rawDesc = "" +
 	"\vcustomer_id\x18\x01 \x01(\tR\n" +
 	"customerId\x120\n" +
 	"\x14include_customer_ids\x18\x02 \x03(\tR\x12includeCustomerIds\x12#\n" +
-	"\rinclude_notes\x18\x03 \x01(\bR\fincludeNotes\"\xa7\x06\n" +
+	"\rinclude_notes\x18\x03 \x01(\bR\fincludeNotes\"\xbb\x06\n" +
 	"\x12ExportCustomerPage\x12C\n" +
 	"\fconversation\x18\x01 \x01(\v2\x1f.frontdesk.v1.ConversationStateR\fconversation\x12+\n" +
 	"\x06events\x18\x02 \x03(\v2\x13.frontdesk.v1.EventR\x06events\x128\n" +
@@ -1693,7 +1702,8 @@ const file_frontdesk_v1_customers_proto_rawDesc = "" +
 	"\bcustomer\x18\x05 \x01(\v2\x16.frontdesk.v1.CustomerR\bcustomer\x12E\n" +
 	"\x12included_customers\x18\x06 \x03(\v2\x16.frontdesk.v1.CustomerR\x11includedCustomers\x120\n" +
 	"\x14related_customer_ids\x18\a \x03(\tR\x12relatedCustomerIds\x124\n" +
-	"\tleftovers\x18\b \x03(\v2\x16.frontdesk.v1.LeftoverR\tleftovers\x12C\n" +
+	"\tleftovers\x18\b \x03(\v2\x16.frontdesk.v1.LeftoverR\tleftovers\x12\x12\n" +
+	"\x04site\x18\t \x01(\tR\x04site\x12C\n" +
 	"\x0fkept_out_emails\x18\xa4\x03 \x03(\v2\x1a.frontdesk.v1.KeptOutEmailR\rkeptOutEmails\x12B\n" +
 	"\x0estaff_comments\x18\xa5\x03 \x03(\v2\x1a.frontdesk.v1.StaffCommentR\rstaffComments\x12H\n" +
 	"\x10waiting_messages\x18\xa6\x03 \x03(\v2\x1c.frontdesk.v1.WaitingMessageR\x0fwaitingMessages\x12E\n" +

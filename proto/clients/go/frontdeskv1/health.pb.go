@@ -241,9 +241,9 @@ const file_frontdesk_v1_health_proto_rawDesc = "" +
 	"\x06advice\x18\x06 \x01(\tR\x06advice\x12B\n" +
 	"\x0flast_success_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\rlastSuccessAt\x129\n" +
 	"\n" +
-	"expires_at\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt2w\n" +
-	"\rHealthService\x12f\n" +
-	"\tGetHealth\x12\x1e.frontdesk.v1.GetHealthRequest\x1a\x1f.frontdesk.v1.GetHealthResponse\"\x18\x82\xb5\x18\x02\b\x03\x82\xd3\xe4\x93\x02\f\x12\n" +
+	"expires_at\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt2y\n" +
+	"\rHealthService\x12h\n" +
+	"\tGetHealth\x12\x1e.frontdesk.v1.GetHealthRequest\x1a\x1f.frontdesk.v1.GetHealthResponse\"\x1a\x82\xb5\x18\x04\b\x03X\x01\x82\xd3\xe4\x93\x02\f\x12\n" +
 	"/v1/healthB\x99\x01\n" +
 	"\x10com.frontdesk.v1B\vHealthProtoP\x01Z'frontdesk.example/frontdesk/frontdeskv1\xa2\x02\x03FXX\xaa\x02\fFrontdesk.V1\xca\x02\fFrontdesk\\V1\xe2\x02\x18Frontdesk\\V1\\GPBMetadata\xea\x02\rFrontdesk::V1b\x06proto3"
 

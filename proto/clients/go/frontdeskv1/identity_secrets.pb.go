@@ -356,13 +356,13 @@ const file_frontdesk_v1_identity_secrets_proto_rawDesc = "" +
 	"\x1bListIdentitySecretsResponse\x12G\n" +
 	"\x10identity_secrets\x18\x01 \x03(\v2\x1c.frontdesk.v1.IdentitySecretR\x0fidentitySecrets\":\n" +
 	"\x1bRemoveIdentitySecretRequest\x12\x1b\n" +
-	"\tsecret_id\x18\x01 \x01(\tR\bsecretId2\x88\x04\n" +
-	"\x15IdentitySecretService\x12\xb1\x01\n" +
-	"\x14CreateIdentitySecret\x12).frontdesk.v1.CreateIdentitySecretRequest\x1a*.frontdesk.v1.CreateIdentitySecretResponse\"B\x82\xb5\x18 \b\x042\x1a\n" +
-	"\x16create_identity_secret\x18\x01H\x02\x82\xd3\xe4\x93\x02\x18:\x01*\"\x13/v1/identitySecrets\x12\x8d\x01\n" +
-	"\x13ListIdentitySecrets\x12(.frontdesk.v1.ListIdentitySecretsRequest\x1a).frontdesk.v1.ListIdentitySecretsResponse\"!\x82\xb5\x18\x02\b\x04\x82\xd3\xe4\x93\x02\x15\x12\x13/v1/identitySecrets\x12\xaa\x01\n" +
-	"\x14RemoveIdentitySecret\x12).frontdesk.v1.RemoveIdentitySecretRequest\x1a\x1c.frontdesk.v1.IdentitySecret\"I\x82\xb5\x18\x1e\b\x042\x1a\n" +
-	"\x16remove_identity_secret\x18\x01\x82\xd3\xe4\x93\x02!*\x1f/v1/identitySecrets/{secret_id}B\xa2\x01\n" +
+	"\tsecret_id\x18\x01 \x01(\tR\bsecretId2\x8e\x04\n" +
+	"\x15IdentitySecretService\x12\xb3\x01\n" +
+	"\x14CreateIdentitySecret\x12).frontdesk.v1.CreateIdentitySecretRequest\x1a*.frontdesk.v1.CreateIdentitySecretResponse\"D\x82\xb5\x18\"\b\x042\x1a\n" +
+	"\x16create_identity_secret\x18\x01H\x02X\x02\x82\xd3\xe4\x93\x02\x18:\x01*\"\x13/v1/identitySecrets\x12\x8f\x01\n" +
+	"\x13ListIdentitySecrets\x12(.frontdesk.v1.ListIdentitySecretsRequest\x1a).frontdesk.v1.ListIdentitySecretsResponse\"#\x82\xb5\x18\x04\b\x04X\x02\x82\xd3\xe4\x93\x02\x15\x12\x13/v1/identitySecrets\x12\xac\x01\n" +
+	"\x14RemoveIdentitySecret\x12).frontdesk.v1.RemoveIdentitySecretRequest\x1a\x1c.frontdesk.v1.IdentitySecret\"K\x82\xb5\x18 \b\x042\x1a\n" +
+	"\x16remove_identity_secret\x18\x01X\x02\x82\xd3\xe4\x93\x02!*\x1f/v1/identitySecrets/{secret_id}B\xa2\x01\n" +
 	"\x10com.frontdesk.v1B\x14IdentitySecretsProtoP\x01Z'frontdesk.example/frontdesk/frontdeskv1\xa2\x02\x03FXX\xaa\x02\fFrontdesk.V1\xca\x02\fFrontdesk\\V1\xe2\x02\x18Frontdesk\\V1\\GPBMetadata\xea\x02\rFrontdesk::V1b\x06proto3"
 
 var (

@@ -1388,6 +1388,116 @@ func (x *SkipWebhookResponse) GetConversations() uint32 {
 	return 0
 }
 
+// The body of a request to a webhook with `in_batches`. The receiver accepts all its events, or none.
+type WebhookBatch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Always `batch`.
+	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
+	// At most 100. Those of one conversation are in their order.
+	Events        []*BatchedEvent `protobuf:"bytes,2,rep,name=events,proto3" json:"events,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WebhookBatch) Reset() {
+	*x = WebhookBatch{}
+	mi := &file_frontdesk_v1_webhooks_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WebhookBatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WebhookBatch) ProtoMessage() {}
+
+func (x *WebhookBatch) ProtoReflect() protoreflect.Message {
+	mi := &file_frontdesk_v1_webhooks_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WebhookBatch.ProtoReflect.Descriptor instead.
+func (*WebhookBatch) Descriptor() ([]byte, []int) {
+	return file_frontdesk_v1_webhooks_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *WebhookBatch) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *WebhookBatch) GetEvents() []*BatchedEvent {
+	if x != nil {
+		return x.Events
+	}
+	return nil
+}
+
+// One event of a batch.
+type BatchedEvent struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The `webhook-id` that the event would have by itself. It stays the same when the event comes
+	// again, while the id of its batch does not.
+	Id            string          `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Payload       *WebhookPayload `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BatchedEvent) Reset() {
+	*x = BatchedEvent{}
+	mi := &file_frontdesk_v1_webhooks_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BatchedEvent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BatchedEvent) ProtoMessage() {}
+
+func (x *BatchedEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_frontdesk_v1_webhooks_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BatchedEvent.ProtoReflect.Descriptor instead.
+func (*BatchedEvent) Descriptor() ([]byte, []int) {
+	return file_frontdesk_v1_webhooks_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *BatchedEvent) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *BatchedEvent) GetPayload() *WebhookPayload {
+	if x != nil {
+		return x.Payload
+	}
+	return nil
+}
+
 var File_frontdesk_v1_webhooks_proto protoreflect.FileDescriptor
 
 const file_frontdesk_v1_webhooks_proto_rawDesc = "" +
@@ -1490,28 +1600,34 @@ const file_frontdesk_v1_webhooks_proto_rawDesc = "" +
 	"\n" +
 	"all_events\x18\x02 \x01(\bR\tallEvents\";\n" +
 	"\x13SkipWebhookResponse\x12$\n" +
-	"\rconversations\x18\x01 \x01(\rR\rconversations*\x99\x01\n" +
+	"\rconversations\x18\x01 \x01(\rR\rconversations\"V\n" +
+	"\fWebhookBatch\x12\x12\n" +
+	"\x04type\x18\x01 \x01(\tR\x04type\x122\n" +
+	"\x06events\x18\x02 \x03(\v2\x1a.frontdesk.v1.BatchedEventR\x06events\"V\n" +
+	"\fBatchedEvent\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x126\n" +
+	"\apayload\x18\x02 \x01(\v2\x1c.frontdesk.v1.WebhookPayloadR\apayload*\x99\x01\n" +
 	"\fWebhookState\x12\x1d\n" +
 	"\x19WEBHOOK_STATE_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17WEBHOOK_STATE_NO_SECRET\x10\x01\x12\x19\n" +
 	"\x15WEBHOOK_STATE_WORKING\x10\x02\x12\x19\n" +
 	"\x15WEBHOOK_STATE_FAILING\x10\x03\x12\x17\n" +
-	"\x13WEBHOOK_STATE_STUCK\x10\x042\xe1\t\n" +
-	"\x0eWebhookService\x12s\n" +
-	"\fListWebhooks\x12!.frontdesk.v1.ListWebhooksRequest\x1a\".frontdesk.v1.ListWebhooksResponse\"\x1c\x82\xb5\x18\x04\b\x04(\b\x82\xd3\xe4\x93\x02\x0e\x12\f/v1/webhooks\x12\xba\x01\n" +
-	"\x13CreateWebhookSecret\x12(.frontdesk.v1.CreateWebhookSecretRequest\x1a).frontdesk.v1.CreateWebhookSecretResponse\"N\x82\xb5\x18\x1f\b\x042\x19\n" +
-	"\x15create_webhook_secret\x18\x01H\x02\x82\xd3\xe4\x93\x02%:\x01*\" /v1/webhooks/{name}:createSecret\x12\xb0\x01\n" +
-	"\x11SetWebhookHeaders\x12&.frontdesk.v1.SetWebhookHeadersRequest\x1a'.frontdesk.v1.SetWebhookHeadersResponse\"J\x82\xb5\x18\x1d\b\x042\x17\n" +
-	"\x13set_webhook_headers\x18\x01H\x02\x82\xd3\xe4\x93\x02#:\x01*\"\x1e/v1/webhooks/{name}:setHeaders\x12\x93\x01\n" +
-	"\vTestWebhook\x12 .frontdesk.v1.TestWebhookRequest\x1a!.frontdesk.v1.TestWebhookResponse\"?\x82\xb5\x18\x18\b\x04 \x01(!2\x10\n" +
-	"\ftest_webhook\x18\x01\x82\xd3\xe4\x93\x02\x1d:\x01*\"\x18/v1/webhooks/{name}:test\x12\x82\x01\n" +
-	"\fListMcpTools\x12!.frontdesk.v1.ListMcpToolsRequest\x1a\".frontdesk.v1.ListMcpToolsResponse\"+\x82\xb5\x18\x06\b\x04 \x01(!\x82\xd3\xe4\x93\x02\x1b\x12\x19/v1/webhooks/{name}/tools\x12\x98\x01\n" +
-	"\fRetryWebhook\x12!.frontdesk.v1.RetryWebhookRequest\x1a\".frontdesk.v1.RetryWebhookResponse\"A\x82\xb5\x18\x19\b\x04 \x01(!2\x11\n" +
-	"\rretry_webhook\x18\x01\x82\xd3\xe4\x93\x02\x1e:\x01*\"\x19/v1/webhooks/{name}:retry\x12\x9d\x01\n" +
-	"\rReplayWebhook\x12\".frontdesk.v1.ReplayWebhookRequest\x1a#.frontdesk.v1.ReplayWebhookResponse\"C\x82\xb5\x18\x1a\b\x04 \x01(!2\x12\n" +
-	"\x0ereplay_webhook\x18\x01\x82\xd3\xe4\x93\x02\x1f:\x01*\"\x1a/v1/webhooks/{name}:replay\x12\x93\x01\n" +
-	"\vSkipWebhook\x12 .frontdesk.v1.SkipWebhookRequest\x1a!.frontdesk.v1.SkipWebhookResponse\"?\x82\xb5\x18\x18\b\x04 \x01(!2\x10\n" +
-	"\fskip_webhook\x18\x01\x82\xd3\xe4\x93\x02\x1d:\x01*\"\x18/v1/webhooks/{name}:skipB\x9b\x01\n" +
+	"\x13WEBHOOK_STATE_STUCK\x10\x042\xef\t\n" +
+	"\x0eWebhookService\x12u\n" +
+	"\fListWebhooks\x12!.frontdesk.v1.ListWebhooksRequest\x1a\".frontdesk.v1.ListWebhooksResponse\"\x1e\x82\xb5\x18\x06\b\x04(\bX\x02\x82\xd3\xe4\x93\x02\x0e\x12\f/v1/webhooks\x12\xbc\x01\n" +
+	"\x13CreateWebhookSecret\x12(.frontdesk.v1.CreateWebhookSecretRequest\x1a).frontdesk.v1.CreateWebhookSecretResponse\"P\x82\xb5\x18!\b\x042\x19\n" +
+	"\x15create_webhook_secret\x18\x01H\x02X\x02\x82\xd3\xe4\x93\x02%:\x01*\" /v1/webhooks/{name}:createSecret\x12\xb2\x01\n" +
+	"\x11SetWebhookHeaders\x12&.frontdesk.v1.SetWebhookHeadersRequest\x1a'.frontdesk.v1.SetWebhookHeadersResponse\"L\x82\xb5\x18\x1f\b\x042\x17\n" +
+	"\x13set_webhook_headers\x18\x01H\x02X\x02\x82\xd3\xe4\x93\x02#:\x01*\"\x1e/v1/webhooks/{name}:setHeaders\x12\x95\x01\n" +
+	"\vTestWebhook\x12 .frontdesk.v1.TestWebhookRequest\x1a!.frontdesk.v1.TestWebhookResponse\"A\x82\xb5\x18\x1a\b\x04 \x01(!2\x10\n" +
+	"\ftest_webhook\x18\x01X\x02\x82\xd3\xe4\x93\x02\x1d:\x01*\"\x18/v1/webhooks/{name}:test\x12\x82\x01\n" +
+	"\fListMcpTools\x12!.frontdesk.v1.ListMcpToolsRequest\x1a\".frontdesk.v1.ListMcpToolsResponse\"+\x82\xb5\x18\x06\b\x04 \x01(!\x82\xd3\xe4\x93\x02\x1b\x12\x19/v1/webhooks/{name}/tools\x12\x9a\x01\n" +
+	"\fRetryWebhook\x12!.frontdesk.v1.RetryWebhookRequest\x1a\".frontdesk.v1.RetryWebhookResponse\"C\x82\xb5\x18\x1b\b\x04 \x01(!2\x11\n" +
+	"\rretry_webhook\x18\x01X\x02\x82\xd3\xe4\x93\x02\x1e:\x01*\"\x19/v1/webhooks/{name}:retry\x12\x9f\x01\n" +
+	"\rReplayWebhook\x12\".frontdesk.v1.ReplayWebhookRequest\x1a#.frontdesk.v1.ReplayWebhookResponse\"E\x82\xb5\x18\x1c\b\x04 \x01(!2\x12\n" +
+	"\x0ereplay_webhook\x18\x01X\x02\x82\xd3\xe4\x93\x02\x1f:\x01*\"\x1a/v1/webhooks/{name}:replay\x12\x95\x01\n" +
+	"\vSkipWebhook\x12 .frontdesk.v1.SkipWebhookRequest\x1a!.frontdesk.v1.SkipWebhookResponse\"A\x82\xb5\x18\x1a\b\x04 \x01(!2\x10\n" +
+	"\fskip_webhook\x18\x01X\x02\x82\xd3\xe4\x93\x02\x1d:\x01*\"\x18/v1/webhooks/{name}:skipB\x9b\x01\n" +
 	"\x10com.frontdesk.v1B\rWebhooksProtoP\x01Z'frontdesk.example/frontdesk/frontdeskv1\xa2\x02\x03FXX\xaa\x02\fFrontdesk.V1\xca\x02\fFrontdesk\\V1\xe2\x02\x18Frontdesk\\V1\\GPBMetadata\xea\x02\rFrontdesk::V1b\x06proto3"
 
 var (
@@ -1527,7 +1643,7 @@ func file_frontdesk_v1_webhooks_proto_rawDescGZIP() []byte {
 }
 
 var file_frontdesk_v1_webhooks_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_frontdesk_v1_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_frontdesk_v1_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_frontdesk_v1_webhooks_proto_goTypes = []any{
 	(WebhookState)(0),                   // 0: frontdesk.v1.WebhookState
 	(*WebhookPayload)(nil),              // 1: frontdesk.v1.WebhookPayload
@@ -1551,58 +1667,62 @@ var file_frontdesk_v1_webhooks_proto_goTypes = []any{
 	(*ReplayWebhookResponse)(nil),       // 19: frontdesk.v1.ReplayWebhookResponse
 	(*SkipWebhookRequest)(nil),          // 20: frontdesk.v1.SkipWebhookRequest
 	(*SkipWebhookResponse)(nil),         // 21: frontdesk.v1.SkipWebhookResponse
-	nil,                                 // 22: frontdesk.v1.BeforeSendRequest.TextsEntry
-	nil,                                 // 23: frontdesk.v1.BeforeSendAnswer.TextsEntry
-	nil,                                 // 24: frontdesk.v1.SetWebhookHeadersRequest.HeadersEntry
-	(*timestamppb.Timestamp)(nil),       // 25: google.protobuf.Timestamp
-	(*Event)(nil),                       // 26: frontdesk.v1.Event
-	(*ConversationState)(nil),           // 27: frontdesk.v1.ConversationState
-	(*Customer)(nil),                    // 28: frontdesk.v1.Customer
-	(*Participant)(nil),                 // 29: frontdesk.v1.Participant
-	(*ProblemCause)(nil),                // 30: frontdesk.v1.ProblemCause
-	(*durationpb.Duration)(nil),         // 31: google.protobuf.Duration
+	(*WebhookBatch)(nil),                // 22: frontdesk.v1.WebhookBatch
+	(*BatchedEvent)(nil),                // 23: frontdesk.v1.BatchedEvent
+	nil,                                 // 24: frontdesk.v1.BeforeSendRequest.TextsEntry
+	nil,                                 // 25: frontdesk.v1.BeforeSendAnswer.TextsEntry
+	nil,                                 // 26: frontdesk.v1.SetWebhookHeadersRequest.HeadersEntry
+	(*timestamppb.Timestamp)(nil),       // 27: google.protobuf.Timestamp
+	(*Event)(nil),                       // 28: frontdesk.v1.Event
+	(*ConversationState)(nil),           // 29: frontdesk.v1.ConversationState
+	(*Customer)(nil),                    // 30: frontdesk.v1.Customer
+	(*Participant)(nil),                 // 31: frontdesk.v1.Participant
+	(*ProblemCause)(nil),                // 32: frontdesk.v1.ProblemCause
+	(*durationpb.Duration)(nil),         // 33: google.protobuf.Duration
 }
 var file_frontdesk_v1_webhooks_proto_depIdxs = []int32{
-	25, // 0: frontdesk.v1.WebhookPayload.timestamp:type_name -> google.protobuf.Timestamp
-	26, // 1: frontdesk.v1.WebhookPayload.data:type_name -> frontdesk.v1.Event
-	27, // 2: frontdesk.v1.WebhookPayload.conversation:type_name -> frontdesk.v1.ConversationState
-	28, // 3: frontdesk.v1.WebhookPayload.customer:type_name -> frontdesk.v1.Customer
-	29, // 4: frontdesk.v1.BeforeSendRequest.sender:type_name -> frontdesk.v1.Participant
-	22, // 5: frontdesk.v1.BeforeSendRequest.texts:type_name -> frontdesk.v1.BeforeSendRequest.TextsEntry
-	23, // 6: frontdesk.v1.BeforeSendAnswer.texts:type_name -> frontdesk.v1.BeforeSendAnswer.TextsEntry
+	27, // 0: frontdesk.v1.WebhookPayload.timestamp:type_name -> google.protobuf.Timestamp
+	28, // 1: frontdesk.v1.WebhookPayload.data:type_name -> frontdesk.v1.Event
+	29, // 2: frontdesk.v1.WebhookPayload.conversation:type_name -> frontdesk.v1.ConversationState
+	30, // 3: frontdesk.v1.WebhookPayload.customer:type_name -> frontdesk.v1.Customer
+	31, // 4: frontdesk.v1.BeforeSendRequest.sender:type_name -> frontdesk.v1.Participant
+	24, // 5: frontdesk.v1.BeforeSendRequest.texts:type_name -> frontdesk.v1.BeforeSendRequest.TextsEntry
+	25, // 6: frontdesk.v1.BeforeSendAnswer.texts:type_name -> frontdesk.v1.BeforeSendAnswer.TextsEntry
 	6,  // 7: frontdesk.v1.ListWebhooksResponse.webhooks:type_name -> frontdesk.v1.WebhookStatus
 	0,  // 8: frontdesk.v1.WebhookStatus.state:type_name -> frontdesk.v1.WebhookState
-	25, // 9: frontdesk.v1.WebhookStatus.failing_since:type_name -> google.protobuf.Timestamp
-	30, // 10: frontdesk.v1.WebhookStatus.last_error_cause:type_name -> frontdesk.v1.ProblemCause
-	25, // 11: frontdesk.v1.WebhookStatus.secret_created_at:type_name -> google.protobuf.Timestamp
-	25, // 12: frontdesk.v1.WebhookStatus.previous_secret_expires_at:type_name -> google.protobuf.Timestamp
-	31, // 13: frontdesk.v1.CreateWebhookSecretRequest.expire_previous_in:type_name -> google.protobuf.Duration
-	24, // 14: frontdesk.v1.SetWebhookHeadersRequest.headers:type_name -> frontdesk.v1.SetWebhookHeadersRequest.HeadersEntry
-	30, // 15: frontdesk.v1.TestWebhookResponse.error_cause:type_name -> frontdesk.v1.ProblemCause
-	31, // 16: frontdesk.v1.TestWebhookResponse.duration:type_name -> google.protobuf.Duration
+	27, // 9: frontdesk.v1.WebhookStatus.failing_since:type_name -> google.protobuf.Timestamp
+	32, // 10: frontdesk.v1.WebhookStatus.last_error_cause:type_name -> frontdesk.v1.ProblemCause
+	27, // 11: frontdesk.v1.WebhookStatus.secret_created_at:type_name -> google.protobuf.Timestamp
+	27, // 12: frontdesk.v1.WebhookStatus.previous_secret_expires_at:type_name -> google.protobuf.Timestamp
+	33, // 13: frontdesk.v1.CreateWebhookSecretRequest.expire_previous_in:type_name -> google.protobuf.Duration
+	26, // 14: frontdesk.v1.SetWebhookHeadersRequest.headers:type_name -> frontdesk.v1.SetWebhookHeadersRequest.HeadersEntry
+	32, // 15: frontdesk.v1.TestWebhookResponse.error_cause:type_name -> frontdesk.v1.ProblemCause
+	33, // 16: frontdesk.v1.TestWebhookResponse.duration:type_name -> google.protobuf.Duration
 	15, // 17: frontdesk.v1.ListMcpToolsResponse.tools:type_name -> frontdesk.v1.ShopTool
-	25, // 18: frontdesk.v1.ReplayWebhookRequest.from:type_name -> google.protobuf.Timestamp
-	4,  // 19: frontdesk.v1.WebhookService.ListWebhooks:input_type -> frontdesk.v1.ListWebhooksRequest
-	7,  // 20: frontdesk.v1.WebhookService.CreateWebhookSecret:input_type -> frontdesk.v1.CreateWebhookSecretRequest
-	9,  // 21: frontdesk.v1.WebhookService.SetWebhookHeaders:input_type -> frontdesk.v1.SetWebhookHeadersRequest
-	11, // 22: frontdesk.v1.WebhookService.TestWebhook:input_type -> frontdesk.v1.TestWebhookRequest
-	13, // 23: frontdesk.v1.WebhookService.ListMcpTools:input_type -> frontdesk.v1.ListMcpToolsRequest
-	16, // 24: frontdesk.v1.WebhookService.RetryWebhook:input_type -> frontdesk.v1.RetryWebhookRequest
-	18, // 25: frontdesk.v1.WebhookService.ReplayWebhook:input_type -> frontdesk.v1.ReplayWebhookRequest
-	20, // 26: frontdesk.v1.WebhookService.SkipWebhook:input_type -> frontdesk.v1.SkipWebhookRequest
-	5,  // 27: frontdesk.v1.WebhookService.ListWebhooks:output_type -> frontdesk.v1.ListWebhooksResponse
-	8,  // 28: frontdesk.v1.WebhookService.CreateWebhookSecret:output_type -> frontdesk.v1.CreateWebhookSecretResponse
-	10, // 29: frontdesk.v1.WebhookService.SetWebhookHeaders:output_type -> frontdesk.v1.SetWebhookHeadersResponse
-	12, // 30: frontdesk.v1.WebhookService.TestWebhook:output_type -> frontdesk.v1.TestWebhookResponse
-	14, // 31: frontdesk.v1.WebhookService.ListMcpTools:output_type -> frontdesk.v1.ListMcpToolsResponse
-	17, // 32: frontdesk.v1.WebhookService.RetryWebhook:output_type -> frontdesk.v1.RetryWebhookResponse
-	19, // 33: frontdesk.v1.WebhookService.ReplayWebhook:output_type -> frontdesk.v1.ReplayWebhookResponse
-	21, // 34: frontdesk.v1.WebhookService.SkipWebhook:output_type -> frontdesk.v1.SkipWebhookResponse
-	27, // [27:35] is the sub-list for method output_type
-	19, // [19:27] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	27, // 18: frontdesk.v1.ReplayWebhookRequest.from:type_name -> google.protobuf.Timestamp
+	23, // 19: frontdesk.v1.WebhookBatch.events:type_name -> frontdesk.v1.BatchedEvent
+	1,  // 20: frontdesk.v1.BatchedEvent.payload:type_name -> frontdesk.v1.WebhookPayload
+	4,  // 21: frontdesk.v1.WebhookService.ListWebhooks:input_type -> frontdesk.v1.ListWebhooksRequest
+	7,  // 22: frontdesk.v1.WebhookService.CreateWebhookSecret:input_type -> frontdesk.v1.CreateWebhookSecretRequest
+	9,  // 23: frontdesk.v1.WebhookService.SetWebhookHeaders:input_type -> frontdesk.v1.SetWebhookHeadersRequest
+	11, // 24: frontdesk.v1.WebhookService.TestWebhook:input_type -> frontdesk.v1.TestWebhookRequest
+	13, // 25: frontdesk.v1.WebhookService.ListMcpTools:input_type -> frontdesk.v1.ListMcpToolsRequest
+	16, // 26: frontdesk.v1.WebhookService.RetryWebhook:input_type -> frontdesk.v1.RetryWebhookRequest
+	18, // 27: frontdesk.v1.WebhookService.ReplayWebhook:input_type -> frontdesk.v1.ReplayWebhookRequest
+	20, // 28: frontdesk.v1.WebhookService.SkipWebhook:input_type -> frontdesk.v1.SkipWebhookRequest
+	5,  // 29: frontdesk.v1.WebhookService.ListWebhooks:output_type -> frontdesk.v1.ListWebhooksResponse
+	8,  // 30: frontdesk.v1.WebhookService.CreateWebhookSecret:output_type -> frontdesk.v1.CreateWebhookSecretResponse
+	10, // 31: frontdesk.v1.WebhookService.SetWebhookHeaders:output_type -> frontdesk.v1.SetWebhookHeadersResponse
+	12, // 32: frontdesk.v1.WebhookService.TestWebhook:output_type -> frontdesk.v1.TestWebhookResponse
+	14, // 33: frontdesk.v1.WebhookService.ListMcpTools:output_type -> frontdesk.v1.ListMcpToolsResponse
+	17, // 34: frontdesk.v1.WebhookService.RetryWebhook:output_type -> frontdesk.v1.RetryWebhookResponse
+	19, // 35: frontdesk.v1.WebhookService.ReplayWebhook:output_type -> frontdesk.v1.ReplayWebhookResponse
+	21, // 36: frontdesk.v1.WebhookService.SkipWebhook:output_type -> frontdesk.v1.SkipWebhookResponse
+	29, // [29:37] is the sub-list for method output_type
+	21, // [21:29] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_frontdesk_v1_webhooks_proto_init() }
@@ -1621,7 +1741,7 @@ func file_frontdesk_v1_webhooks_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_frontdesk_v1_webhooks_proto_rawDesc), len(file_frontdesk_v1_webhooks_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   24,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

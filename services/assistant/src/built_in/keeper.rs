@@ -4,7 +4,8 @@ use super::download::ModelSetupError;
 use super::{BuiltInModel, LoadedModel, ModelSource};
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::knowledge::models::{BuiltInModelState, ModelJob};
-use frontdesk_desk_rpc::desk::Desk;
+use frontdesk_desk_core::sites::configuration::site_marks::SiteMark;
+use frontdesk_desk_rpc::desk::{Desk, list_sites_including};
 use frontdesk_runtime::Backoff;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_runtime::tasks::spawn_blocking;
@@ -71,7 +72,7 @@ impl BuiltInModel {
 
     /// `None` while no desk answers.
     async fn list_wanting_sites(&self, desk: &dyn Desk) -> Option<Vec<SiteId>> {
-        let sites = desk.list_site_configs().await.ok()?;
+        let sites = list_sites_including(desk, vec![SiteMark::BuiltInModel]).await.ok()?;
         let wanting = sites.iter().filter(|site| self.is_wanted_by(&site.models));
         Some(wanting.map(|site| site.id.clone()).collect())
     }

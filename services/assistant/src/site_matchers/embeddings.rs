@@ -10,8 +10,12 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::knowledge::article_matcher::{
     Passage, PassageKind, StoredVector, VectorChange, VectorKey, cut_matched_text,
 };
+use frontdesk_desk_core::sites::configuration::site_marks::SiteMark;
+use frontdesk_desk_rpc::desk::list_sites_including;
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::changes::{ChangeTopic, FeedRevision};
 use frontdesk_runtime::{Job, tasks, with_clone};
+use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
@@ -29,16 +33,26 @@ const TEXTS_IN_A_LONG_JOB: usize = 2 * TEXTS_IN_A_STEP;
 impl SiteArticleMatchers {
     /// Embeds new articles before somebody asks.
     pub(crate) fn embedding_job(self: &Arc<Self>) -> Job {
-        let embed = with_clone(self, |matchers| async move {
-            let sites = matchers.desk.list_site_configs().await.unwrap_or_else(|error| {
-                tracing::info!(
+        let seen_until = Arc::new(Mutex::new(FeedRevision::default()));
+        let embed = with_clone(&(self.clone(), seen_until), |(matchers, seen_until)| async move {
+            let feed = matchers.desk.change_feed();
+            let newest = feed.last_change(None, &[ChangeTopic::Articles]);
+            let earlier = std::mem::replace(&mut *seen_until.lock(), newest);
+            let mut sites = feed.list_sites_changed_after(earlier, &[ChangeTopic::Articles]);
+
+            // A seller's site that this has missed is embedded at its first question.
+            match list_sites_including(&*matchers.desk, vec![SiteMark::Own]).await {
+                Ok(listed) => {
+                    let own = listed.iter().filter(|site| !site.belongs_to_seller());
+                    sites.extend(own.map(|site| site.id.clone()));
+                }
+                Err(error) => tracing::info!(
                     event = "assistant.sites_not_listed", %error,
                     "failed to look for new articles, retrying later"
-                );
-                Vec::new()
-            });
+                ),
+            }
             for site in sites {
-                matchers.embed_changed_site(&site.id).await;
+                matchers.embed_changed_site(&site).await;
             }
         });
         Job::every("assistant.embed_sites", CHECK_INTERVAL, embed).starting_after(CHECK_INTERVAL)

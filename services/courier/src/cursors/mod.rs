@@ -1,6 +1,7 @@
 //! Stores the positions of the couriers and the cursors that wait, and lets jobs inspect and move
 //! those cursors.
 
+mod all_sites;
 pub(crate) mod positions;
 pub(crate) mod records;
 pub(crate) mod store;
@@ -8,28 +9,30 @@ pub(crate) mod store;
 mod store_tests;
 mod subscriptions;
 
+use crate::shared::site_wakeups::{SiteWakeups, WakeupReason};
 use crate::shared::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::clock::Clock;
-use parking_lot::Mutex;
 use records::{CursorCounts, SkipExtent, SubscriberCursor};
-use std::collections::HashMap;
-use std::sync::{Arc, Weak};
-use tokio::sync::Notify;
+use std::sync::Arc;
 
 /// The courier that works on a changed cursor finds it in the table within a second.
 #[derive(Clone)]
 pub(crate) struct Cursors {
     store: CourierStore,
     clock: Arc<dyn Clock>,
-    replay_signals: Arc<Mutex<HashMap<SiteId, Weak<Notify>>>>,
+    wakeups: Arc<SiteWakeups>,
 }
 
 impl Cursors {
-    pub(crate) fn new(store: CourierStore, clock: Arc<dyn Clock>) -> Self {
-        Self { store, clock, replay_signals: Arc::default() }
+    pub(crate) fn new(
+        store: CourierStore,
+        clock: Arc<dyn Clock>,
+        wakeups: Arc<SiteWakeups>,
+    ) -> Self {
+        Self { store, clock, wakeups }
     }
 
     pub(crate) async fn count(&self, site: &SiteId, name: &str) -> Result<CursorCounts, ApiError> {
@@ -101,16 +104,20 @@ impl Cursors {
         Ok(self.store.has_cursor_backlog(site, name, max_due, self.clock.now()).await?)
     }
 
-    /// Creates the signal that fires when this process starts a replay for the site.
-    pub(crate) fn create_replay_signal(&self, site: &SiteId) -> Arc<Notify> {
-        let signal = Arc::new(Notify::new());
-        self.replay_signals.lock().insert(site.clone(), Arc::downgrade(&signal));
-        signal
+    /// Like `replay_from`, in every site that has the subscriber.
+    pub(crate) async fn replay_in_all_sites(
+        &self,
+        name: &str,
+        from: Timestamp,
+    ) -> Result<(), ApiError> {
+        for site in self.store.start_replay_in_all_sites(name, from).await? {
+            self.signal_replay(&site);
+        }
+        Ok(())
     }
 
+    /// The owner of another site finds the replay at its next regular check.
     fn signal_replay(&self, site: &SiteId) {
-        if let Some(signal) = self.replay_signals.lock().get(site).and_then(Weak::upgrade) {
-            signal.notify_one();
-        }
+        self.wakeups.wake_site(site, WakeupReason::NeedsCheck);
     }
 }

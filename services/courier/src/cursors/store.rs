@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
     schema: Some(
-        frontdesk_store::schema!("follow", "2-add-lagging-positions.sql" => DataFormat::FIRST),
+        frontdesk_store::schema!("follow", "2-add-lagging-positions.sql" => DataFormat::FIRST, "3-index-unfinished-replays.sql" => DataFormat::FIRST),
     ),
     personal_data: &[
         // Each subscriber must get the event `Erased`.
@@ -52,8 +52,8 @@ const CURSOR_COLUMNS: &str =
 pub(super) const OF_SUBSCRIBER: &str = "site = $1 AND subscriber = $2";
 const OF_CONVERSATIONS: &str = "WHERE site = $1 AND conversation = ANY($2)
     AND subscriber = ANY(ARRAY(SELECT name FROM subscriptions WHERE site = $1))";
-const DUE_CURSORS: &str = "cursors /*sqlite INDEXED BY due_cursors*/";
-const FAILED_CURSORS: &str = "cursors /*sqlite INDEXED BY failed_cursors*/";
+pub(super) const DUE_CURSORS: &str = "cursors /*sqlite INDEXED BY due_cursors*/";
+pub(super) const FAILED_CURSORS: &str = "cursors /*sqlite INDEXED BY failed_cursors*/";
 /// The first three lists of a statement, as the table `k`.
 const KEY_LISTS: &str = "unnest($1::text[]) AS site, unnest($2::text[]) AS subscriber,
     unnest($3::uuid[]) AS conversation";
@@ -121,22 +121,7 @@ impl CourierStore {
         Ok(found)
     }
 
-    /// The sites and names of the subscribers that have a due cursor. It reads one row of each
-    /// subscriber, however long its backlog is.
-    pub(crate) async fn list_due_subscribers(
-        &self,
-        now: Timestamp,
-    ) -> StoreResult<Vec<(SiteId, String)>> {
-        let select = sql!(
-            "SELECT site, name FROM subscriptions AS s
-            WHERE (SELECT due_at FROM {DUE_CURSORS} WHERE site = s.site AND subscriber = s.name
-                AND due_at IS NOT NULL ORDER BY due_at LIMIT 1) <= $1",
-            now,
-        );
-        self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await
-    }
-
-    /// Those that have a cursor which became due in this period. It reads only these cursors,
+    /// The subscribers that have a cursor which became due in this period. It reads only these cursors,
     /// however many sites there are.
     pub(crate) async fn list_newly_due_subscribers(
         &self,
@@ -355,6 +340,24 @@ impl CourierStore {
         self.execute(update).await
     }
 
+    /// Ends the timers of a site that are due by `latest`. A subscriber that is called too early only
+    /// sets its timer again.
+    pub(crate) async fn make_timers_due(
+        &self,
+        site: &SiteId,
+        now: Timestamp,
+        latest: Timestamp,
+    ) -> StoreResult<()> {
+        let update = sql!(
+            "UPDATE cursors SET due_at = $2, revision = revision + 1
+            WHERE site = $1 AND due_at > $2 AND due_at <= $3",
+            site,
+            now,
+            latest,
+        );
+        self.execute(update).await
+    }
+
     /// Repeats a statement until it changes fewer than `ROWS_PER_STEP` rows. Returns their sum.
     pub(super) async fn change_in_steps(&self, step: Statement) -> StoreResult<u64> {
         let mut total = 0;
@@ -441,7 +444,7 @@ fn read_cursor(row: &mut Row) -> StoreResult<SubscriberCursor> {
     })
 }
 
-fn read_counts(row: &mut Row) -> StoreResult<CursorCounts> {
+pub(super) fn read_counts(row: &mut Row) -> StoreResult<CursorCounts> {
     Ok(CursorCounts {
         pending: row.read()?,
         failing: row.read()?,

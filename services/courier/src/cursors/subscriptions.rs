@@ -9,7 +9,9 @@ use frontdesk_desk_store::desk::{Row, StoreResult, as_json, as_list};
 use frontdesk_desk_store::sql;
 
 /// A courier whose settings are outdated must not remove a subscriber that has been added again.
-const HAS_SITE_VERSION: &str = "(SELECT version FROM sites WHERE id = $1) = $3";
+/// Versions only rise, so the sum stands for both that of the site and that of the platform.
+const HAS_SITE_VERSION: &str =
+    "(SELECT sum(version) FROM sites WHERE id IN ($1, '_platform')) = $3::bigint";
 
 impl CourierStore {
     pub(crate) async fn list_subscriptions(
@@ -41,7 +43,8 @@ impl CourierStore {
         self.execute(insert).await
     }
 
-    /// Also removes its cursors. Does nothing unless the site's settings still have this version.
+    /// Also removes its cursors. Does nothing unless the versions of the site and of the platform still
+    /// have this sum.
     pub(crate) async fn remove_subscription(
         &self,
         site: &SiteId,

@@ -20,6 +20,8 @@ const MAX_CALL_TIME: Duration = Duration::from_secs(5 * 60);
 const PAUSE_WHILE_UNAVAILABLE: Duration = Duration::from_secs(3);
 /// The pause after a failure that will probably happen again, such as a damaged conversation.
 pub(super) const PAUSE_AFTER_DEFECT: Duration = Duration::from_secs(10 * 60);
+/// The end of the suspension ends this pause too.
+pub(super) const PAUSE_WHILE_SUSPENDED: Duration = Duration::from_secs(60 * 60);
 const MAX_ERROR_CHARS: usize = 300;
 
 pub(super) struct SubscriberCaller {
@@ -31,6 +33,13 @@ impl SubscriberCaller {
     /// `None` if the subscriber has been removed.
     pub(super) async fn call_subscriber(&self, call: PlannedCall) -> Option<CallResult> {
         let PlannedCall { subscription, cursor, pushed, kept, may_stay_unsaved, .. } = call;
+        if let Some((subscriber, site)) = subscription.current_subscriber()
+            && site.terms.is_suspended
+            && subscriber.waits_during_suspension()
+        {
+            return Some(postpone_cursor(cursor, self.context.clock.now(), PAUSE_WHILE_SUSPENDED));
+        }
+
         let is_usual = cursor.attempts == 0 && cursor.replay_from.is_none();
         let pushed = pushed.filter(|_| is_usual).and_then(ConversationPage::of_pushed_events);
         let is_read = pushed.is_none();

@@ -2,28 +2,35 @@
 
 use super::call::SubscriberCaller;
 use super::pages::PageReader;
-use super::pauses::FailureStreak;
+use super::pauses::{FailureStreak, with_jitter};
 use super::site_catalog::SiteCatalog;
 use super::site_task::run_site;
 use super::stream_link::{StreamDeps, StreamLink};
 use super::stream_reader::follow_stream;
 use super::subscriber::CourierJob;
 use crate::CourierContext;
+use crate::shared::site_wakeups::WakeupReason;
 use frontdesk_conversation_rpc::api::courier::{COURIER_SINGLETON_SHARD, Courier, PushedCommit};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, SiteId};
+use frontdesk_desk_core::sites::configuration::site_marks::SiteMark;
+use frontdesk_desk_store::desk::StoreResult;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::{AcquireError, ApiError, ShardHost, ShardOwnership};
-use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch};
+use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
 use frontdesk_runtime::{Supervisor, with_clone};
+use frontdesk_telemetry::WorkCause;
 use futures::future::join_all;
 use parking_lot::Mutex;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 const GAUGE_INTERVAL: Duration = Duration::from_secs(1);
+const REST_CHECK_INTERVAL: Duration = Duration::from_secs(30);
+/// An update looks at all sites that are awake, and many may wake up in one second.
+const PAUSE_BETWEEN_TASK_UPDATES: Duration = Duration::from_millis(250);
 /// Time that a task gets to stop by itself. A shard must be released within some seconds.
 const STOP_GRACE: Duration = Duration::from_secs(4);
 
@@ -101,7 +108,13 @@ impl Follower {
 
     /// Never returns.
     async fn follow_sites(&self) {
-        tokio::join!(self.follow_changed_sites(), self.publish_gauges());
+        tokio::join!(
+            self.follow_changed_sites(),
+            self.follow_wakeups(),
+            WorkCause::Periodic.apply_to(self.request_checks_regularly()),
+            self.follow_awake_sites(),
+            self.publish_gauges(),
+        );
     }
 
     async fn publish_gauges(&self) {
@@ -119,8 +132,8 @@ impl Follower {
         let mut watch = ChangeWatch::new(feed, &[ChangeTopic::Settings]).with_first_load();
         let mut failures = FailureStreak::default();
         loop {
-            watch.changed_sites().await;
-            while let Err(error) = self.deps.sites.refresh_sites(None).await {
+            let changed = watch.changed_sites().await;
+            while let Err(error) = self.load_changed_sites(&changed).await {
                 sleep(failures.record_failure("sites", &error.into())).await;
             }
 
@@ -130,13 +143,91 @@ impl Follower {
         }
     }
 
+    /// A changed site wakes up, because its new settings may bring work. A seller's new site has none.
+    async fn load_changed_sites(&self, changed: &ChangedSites) -> StoreResult<()> {
+        let StreamDeps { context, sites, .. } = &self.deps;
+        let mut wanted = BTreeSet::new();
+        let mut has_new_site = true;
+        if let ChangedSites::Only(ids) = changed {
+            let versions = BTreeMap::from_iter(context.store.find_site_versions(ids).await?);
+            let is_new =
+                |id: &SiteId| versions.get(id) == Some(&1) && sites.find_site(id).is_none();
+            wanted.extend(ids.iter().filter(|id| !is_new(id)).cloned());
+            has_new_site = wanted.len() < ids.len();
+        }
+
+        if has_new_site {
+            let always_awake = context.store.list_marked_site_ids(&SiteMark::AlwaysAwake).await?;
+            wanted.extend(always_awake.into_iter().filter(|id| changed.contains(id)));
+        }
+        if changed.contains(&SiteId::platform()) {
+            wanted.extend(sites.list_loaded_sites());
+        }
+        if !wanted.is_empty() {
+            sites.refresh_sites(&wanted).await?;
+        }
+        Ok(())
+    }
+
+    /// A wakeup that fails is not repeated, because the regular check or a gateway sends it again.
+    async fn follow_wakeups(&self) {
+        let StreamDeps { context, sites, .. } = &self.deps;
+        loop {
+            let mut wakeups = context.wakeups.wait_for_wakeups().await;
+            wakeups.retain(|id, _| self.owns_site(id));
+            if let Err(error) = sites.wake_sites(wakeups.keys().cloned().collect()).await {
+                tracing::debug!(%error, "failed to wake sites, they wait for the next wakeup");
+            }
+
+            wakeups.retain(|_, reason| *reason == WakeupReason::NeedsCheck);
+            for site in wakeups.keys().filter_map(|id| sites.find_site(id)) {
+                site.check_due.notify_one();
+            }
+        }
+    }
+
+    /// Two statements find the sites that need a check, however many others there are.
+    async fn request_checks_regularly(&self) {
+        let context = &self.deps.context;
+        let interval = context.settings.check_interval();
+        let mut failures = FailureStreak::default();
+        loop {
+            let finding = async {
+                let mut sites = context.store.list_sites_to_check().await?;
+                let overdue_at = context.clock.now() - interval.into();
+                let overdue = context.store.list_due_subscribers(overdue_at).await?;
+                sites.extend(overdue.into_iter().map(|(site, _)| site));
+                Ok::<_, ApiError>(sites)
+            };
+            match finding.await {
+                Ok(sites) => {
+                    failures.reset();
+                    sites
+                        .iter()
+                        .for_each(|id| context.wakeups.wake_site(id, WakeupReason::NeedsCheck));
+                    sleep(with_jitter(interval)).await;
+                }
+                Err(error) => sleep(failures.record_failure("check", &error)).await,
+            }
+        }
+    }
+
+    async fn follow_awake_sites(&self) {
+        loop {
+            let changed = self.deps.sites.awake_sites_changed.notified();
+            let _some_may_rest_by_now = timeout(REST_CHECK_INTERVAL, changed).await;
+            self.update_site_tasks(&mut self.running.lock());
+            sleep(PAUSE_BETWEEN_TASK_UPDATES).await;
+        }
+    }
+
     fn update_site_tasks(&self, running: &mut RunningTasks) {
-        let sites = &self.deps.sites;
-        running.sites.retain(|id, _| sites.find_site(id).is_some());
-        for site in sites.list_sites().iter().filter(|site| self.owns_site(&site.config.id)) {
-            running.sites.entry(site.config.id.clone()).or_insert_with(|| {
+        let awake = self.deps.sites.list_awake_sites();
+        running.sites.retain(|id, _| awake.contains(id));
+        for id in awake.into_iter().filter(|id| self.owns_site(id)) {
+            running.sites.entry(id.clone()).or_insert_with(|| {
                 let task = Supervisor::new();
-                let state = (self.deps.clone(), site.config.id.clone());
+                let state = (self.deps.clone(), id);
                 task.spawn_isolated(
                     "courier.site",
                     with_clone(&state, |(deps, id)| run_site(deps, id)),

@@ -67,7 +67,7 @@ pub(super) struct RewindTimes {
     pub(super) of_others: Option<Timestamp>,
 }
 
-/// Rewinds the cursors of all sites in these shards. Returns the number of conversations.
+/// Rewinds the cursors of all sites in these shards, and wakes those that have any. Returns the number of conversations.
 pub(super) async fn rewind_shards(
     context: &CourierContext,
     sites: &SiteCatalog,
@@ -76,7 +76,7 @@ pub(super) async fn rewind_shards(
 ) -> Result<usize, ApiError> {
     let mut count = 0;
     let mut lists_live_chats = true;
-    for site in sites.list_sites() {
+    for (site, _) in context.store.list_site_versions().await? {
         let mut progress = ScanProgress::default();
         let mut failures = FailureStreak::default();
         let mut attempts = 1;
@@ -85,7 +85,7 @@ pub(super) async fn rewind_shards(
         {
             let step = async {
                 let (found, next) =
-                    scan_next_page(context, &site.config.id, times.of_held_work, progress).await?;
+                    scan_next_page(context, &site, times.of_held_work, progress).await?;
                 rewind_conversations(context, sites, shards, times, &found).await?;
                 Ok::<_, ApiError>((found.len(), next))
             };
@@ -111,6 +111,12 @@ async fn rewind_conversations(
     times: RewindTimes,
     conversations: &[ConversationSummary],
 ) -> Result<(), ApiError> {
+    if conversations.is_empty() {
+        return Ok(());
+    }
+    let ids = conversations.iter().map(|one| one.site.clone()).collect();
+    sites.refresh_sites_of_events(&ids, times.of_others.unwrap_or(times.of_held_work)).await?;
+
     let with_site = |one: &ConversationSummary| Some((one.id, sites.find_site(&one.site)?));
     let conversations = Vec::from_iter(conversations.iter().filter_map(with_site));
 

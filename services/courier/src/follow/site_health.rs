@@ -1,5 +1,6 @@
-//! Tells Health whether a site's subscribers keep up. Each report promises the next one, so a site
-//! whose task is paused, or which has no courier, shows as broken without any report.
+//! Tells Health whether a site's subscribers keep up. For the operator's own sites each report promises
+//! the next one, so a site whose task is paused, or which has no courier, shows as broken without any
+//! report.
 
 use super::site_catalog::FollowedSite;
 use super::stream_link::StreamDeps;
@@ -16,12 +17,13 @@ const USUAL_DELAY: Millis = Millis::from_secs(5);
 /// These subscribers fail when an outside service does, which has its own entry.
 const KINDS_WITH_OWN_ENTRY: [&str; 4] = ["channel", "email", "voice", "webhook"];
 
-/// Fails if the stream or a conversation has waited or failed since before the previous check.
+/// Fails if the stream or a conversation has waited or failed since before the previous check. Returns
+/// whether the site needs another check, because something fails or waits.
 pub(super) async fn report_site_health(
     deps: &StreamDeps,
     site: &FollowedSite,
     previous_check: Timestamp,
-) -> Result<(), ApiError> {
+) -> Result<bool, ApiError> {
     let context = &deps.context;
     let store = &context.store;
     let stream_current_at = deps.link.status.borrow().current_at;
@@ -38,15 +40,18 @@ pub(super) async fn report_site_health(
             problem.get_or_insert_with(|| format!("the subscriber {name} does not keep up"));
         }
     }
+    let has_trouble = problem.is_some() || !failing.is_empty();
     deps.gauges.set_failing_subscribers(&site.config.id, failing);
 
     let subject = HealthSubject::of_site(&site.config.id, HealthKind::Processing, "");
     let now = context.clock.now();
     if let Some(words) = problem {
         store.report_failure(&subject, &words, now).await;
+    } else if site.config.is_further_site {
+        store.remove_health_entry(&subject).await?;
     } else {
         let next_due_at = now + Millis::from(context.settings.check_interval() * 2 + CHECK_TIME);
         store.report_scheduled_success(&subject, ScheduledSuccess { at: now, next_due_at }).await;
     }
-    Ok(())
+    Ok(has_trouble)
 }

@@ -18,7 +18,6 @@ use super::open_cursors::OpenCursors;
 use super::pauses::FailureStreak;
 use super::scans::{LATE_COMMIT_MARGIN, RewindTimes, rewind_shards};
 use super::stream_link::StreamDeps;
-use super::subscriber::WorkPlace;
 use super::subscription::Subscription;
 use crate::cursors::positions::{
     ClaimError, HeldWorkKind, LaggingPosition, LaggingPositions, ShardClaim, ShardEpochs,
@@ -28,7 +27,6 @@ use crate::cursors::store::ROWS_PER_STEP;
 use frontdesk_conversation::commit_log::{CommitKind, LogCoverage, LogEntry, MergedEntries};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::format::DataFormat;
-use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_store::desk::DeskStoreError;
 use frontdesk_rpc::{ApiError, is_format_active};
@@ -205,6 +203,9 @@ impl StreamReader {
             let subscriptions = self.list_subscriptions(&commit.entry, &claimed.shards);
             if !subscriptions.is_empty() {
                 needs_log |= self.cursors.add_pushed_commit(commit, &subscriptions, now);
+            } else if self.deps.sites.find_site(&commit.entry.site).is_none() {
+                // The log wakes a site that rests.
+                needs_log = true;
             }
         }
         needs_log
@@ -288,7 +289,7 @@ impl StreamReader {
     }
 
     async fn claim_shards(&mut self, epochs: ShardEpochs) -> Result<(), RoundError> {
-        let StreamDeps { context, link, sites, .. } = &self.deps;
+        let StreamDeps { context, link, .. } = &self.deps;
         let previous = self.claimed.take().map(|claimed| claimed.claim);
         let (claim, groups) = context.store.claim_shards(&epochs, previous).await?;
         link.once_claimed.lock().extend(epochs.clone());
@@ -299,10 +300,6 @@ impl StreamReader {
         link.status.send_modify(|status| status.shards.clone_from(&shards));
         if shards.is_empty() {
             return Ok(());
-        }
-        if previous.is_none() {
-            // Any site may have due rows.
-            sites.refresh_sites(None).await?;
         }
         self.cursors.distrust_earlier_starts(context.clock.now());
 
@@ -365,7 +362,6 @@ impl StreamReader {
         times: RewindTimes,
     ) -> Result<(), RoundError> {
         let StreamDeps { context, sites, .. } = &self.deps;
-        self.refresh_sites(None, times.of_others.unwrap_or(times.of_held_work)).await?;
 
         let mut owned = self.owned.clone();
         let is_released =
@@ -450,7 +446,10 @@ impl StreamReader {
 
         // A subscriber that was added before one of these commits must get its events.
         let sites = BTreeSet::from_iter(entries.iter().map(|entry| entry.site.clone()));
-        self.refresh_sites(Some(&sites), position.read_at - LATE_COMMIT_MARGIN).await?;
+        self.deps
+            .sites
+            .refresh_sites_of_events(&sites, position.read_at - LATE_COMMIT_MARGIN)
+            .await?;
 
         let subscribed = Vec::from_iter(entries.iter().map(|entry| {
             let mut subscriptions = self.list_subscriptions(entry, shards);
@@ -472,21 +471,6 @@ impl StreamReader {
         }
         for (entry, subscriptions) in subscribed.iter().filter(|(_, all)| !all.is_empty()) {
             self.cursors.add_log_entry(entry, subscriptions, &mut stored, now);
-        }
-        Ok(())
-    }
-
-    /// The position passes the events of a site that cannot be read, so that site gets a replay.
-    async fn refresh_sites(
-        &self,
-        only: Option<&BTreeSet<SiteId>>,
-        passed_from: Timestamp,
-    ) -> Result<(), RoundError> {
-        for site in self.deps.sites.refresh_sites(only).await? {
-            match self.deps.context.store.start_replay(&site, None, passed_from).await {
-                Ok(()) | Err(DeskStoreError::Missing(_)) => {}
-                Err(error) => return Err(error.into()),
-            }
         }
         Ok(())
     }
@@ -525,16 +509,19 @@ impl StreamReader {
         let due_subscribers = if Instant::now() >= self.next_complete_search {
             let all = context.store.list_due_subscribers(now).await?;
             self.next_complete_search = Instant::now() + COMPLETE_DUE_SEARCH_INTERVAL;
+            sites.forget_resting_sites();
             all
         } else {
             let from = self.searched_due_until.min(now) - DUE_SEARCH_OVERLAP;
             context.store.list_newly_due_subscribers(from, now).await?
         };
+        sites.wake_sites(due_subscribers.iter().map(|(site, _)| site.clone()).collect()).await?;
         for (site, name) in due_subscribers {
-            let owns_site = claimed.shards.contains(&ShardId::of_site(&site));
             if let Some(site) = sites.find_site(&site)
                 && let Some(subscription) = site.find_subscription(&name)
-                && (owns_site || subscription.profile.runs_in == WorkPlace::ConversationOwner)
+                && subscription
+                    .shard_of_all_cursors()
+                    .is_none_or(|one| claimed.shards.contains(&one))
             {
                 self.cursors.note_due_rows(subscription);
             }

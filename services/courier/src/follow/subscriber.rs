@@ -20,9 +20,14 @@ const RECENT_EVENT_AGE: Millis = Millis::from_mins(1);
 /// One job of the courier, such as search or webhooks.
 #[async_trait]
 pub(crate) trait CourierJob: Send + Sync + 'static {
-    /// Called in every courier for every site, and again after each change of its configuration. A
+    /// Called in every courier for every site that wakes up, and again after each change of its configuration. A
     /// name that is no longer returned loses its cursors.
     fn subscribers_of_site(&self, _site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        Vec::new()
+    }
+
+    /// Called beside `subscribers_of_site`. Each site needs subscribers of its own.
+    fn subscribers_of_platform(&self, _platform: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         Vec::new()
     }
 
@@ -35,7 +40,7 @@ pub(crate) trait CourierJob: Send + Sync + 'static {
     /// also plain messages. At full load there are thousands, so it must be cheap.
     fn observe_live_chats(&self, _entries: &[LogEntry]) {}
 
-    /// Runs while this courier owns the site. The future may be dropped at any time.
+    /// Runs while this courier owns the site, and the site is awake. The future may be dropped at any time.
     async fn run_for_site(&self, _site: &SiteId) {}
 
     /// Like `run_for_site`, for work that changes with the site's configuration.
@@ -50,6 +55,11 @@ pub(crate) trait CourierJob: Send + Sync + 'static {
 #[async_trait]
 pub(crate) trait Subscriber: Send + Sync + 'static {
     fn profile(&self) -> SubscriberProfile;
+
+    /// Whether its events wait while the site is suspended. Those of lists, search and reports do not.
+    fn waits_during_suspension(&self) -> bool {
+        self.profile().pace.held_work_kind().is_none()
+    }
 
     /// Never called twice at once for one conversation. After a crash the same events come again.
     /// The future may be dropped at any time.
@@ -108,6 +118,8 @@ pub(crate) enum WorkPlace {
     ConversationOwner,
     /// For a subscriber that keeps the limits of an account in memory, such as a mail server's.
     SiteOwner,
+    /// For one that keeps something about each buyer in memory, which all her sites must share.
+    Platform,
 }
 
 /// The first events that a new subscriber gets.

@@ -63,11 +63,17 @@ impl Subscription {
         self.current.lock().is_none()
     }
 
-    pub(super) fn shard_of_cursor(&self, conversation: ConversationId) -> ShardId {
+    /// `None` if each cursor is in the shard of its conversation.
+    pub(super) fn shard_of_all_cursors(&self) -> Option<ShardId> {
         match self.profile.runs_in {
-            WorkPlace::ConversationOwner => ShardId::of_conversation(conversation),
-            WorkPlace::SiteOwner => ShardId::of_site(&self.site),
+            WorkPlace::ConversationOwner => None,
+            WorkPlace::SiteOwner => Some(ShardId::of_site(&self.site)),
+            WorkPlace::Platform => Some(ShardId::of_site(&SiteId::platform())),
         }
+    }
+
+    pub(super) fn shard_of_cursor(&self, conversation: ConversationId) -> ShardId {
+        self.shard_of_all_cursors().unwrap_or_else(|| ShardId::of_conversation(conversation))
     }
 
     pub(super) fn cursor_key(&self, conversation: ConversationId) -> CursorKey<'_> {

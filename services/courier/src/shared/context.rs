@@ -4,6 +4,7 @@ use crate::conversations::list_signals::ListSignals;
 use crate::cursors::Cursors;
 use crate::settings::CourierSettings;
 use crate::shared::budgets::CourierBudgets;
+use crate::shared::site_wakeups::SiteWakeups;
 use crate::shared::store::CourierStore;
 use bytes::Bytes;
 use frontdesk_conversation::ConversationSummary;
@@ -54,6 +55,7 @@ pub(crate) struct CourierContext {
     pub(crate) settings: Arc<CourierSettings>,
     pub(crate) budgets: Arc<CourierBudgets>,
     pub(crate) cursors: Cursors,
+    pub(crate) wakeups: Arc<SiteWakeups>,
     pub(crate) list_signals: Arc<ListSignals>,
     pub(crate) inbox_notices: Arc<dyn InboxNotices>,
     pub(crate) all_couriers: Option<Arc<CourierCalls>>,
@@ -64,8 +66,9 @@ impl CourierContext {
     pub(crate) fn new(deps: CourierDeps, settings: CourierSettings) -> Self {
         let CourierDeps { sessions, presence, desk, assistant, store, files, clock, .. } = deps;
         let store = CourierStore::from(store);
-        let cursors = Cursors::new(store.clone(), clock.clone());
-        let list_signals = Arc::new(ListSignals::default());
+        let wakeups = Arc::new(SiteWakeups::default());
+        let cursors = Cursors::new(store.clone(), clock.clone(), wakeups.clone());
+        let list_signals = Arc::new(ListSignals::new(wakeups.clone()));
         let own_notices: Arc<dyn InboxNotices> = list_signals.clone();
         Self {
             sessions,
@@ -79,6 +82,7 @@ impl CourierContext {
             budgets: Arc::new(CourierBudgets::new(&settings.limits)),
             settings: Arc::new(settings),
             cursors,
+            wakeups,
             list_signals,
             inbox_notices: deps.all_couriers.as_ref().map_or(own_notices, |all| all.inbox.clone()),
             all_couriers: deps.all_couriers.map(Arc::new),

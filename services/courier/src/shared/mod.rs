@@ -8,5 +8,6 @@ pub(crate) mod files;
 pub(crate) mod retry_after;
 pub(crate) mod signed_requests;
 pub(crate) mod signed_tokens;
+pub(crate) mod site_wakeups;
 pub(crate) mod store;
 pub(crate) mod text_encoding;

@@ -2,16 +2,18 @@
 //! this list with the schemas and the settings, so that a new table or setting cannot be forgotten.
 
 use crate::access::removals::AccessKind;
-use crate::access::{accounts, api_keys, blocks, sign_in};
+use crate::access::{accounts, api_keys, blocks, platform_sign_in, sign_in};
 use crate::customers::{app_push, opt_outs};
 use crate::knowledge::articles;
-use crate::sites::{configuration, deletion};
+use crate::sites::{configuration, deletion, operator};
 use crate::team::rooms;
 use frontdesk_desk_store::desk::{DeskDatabase, StoreResult};
 
 /// In the order of a replay. A deleted site comes first, because nothing else matters to it.
 const ACCESS_KINDS: &[&dyn AccessKind] = &[
     &deletion::access_kind::DeletedSite,
+    &operator::access_kind::SuspendedSite,
+    &operator::access_kind::GrantedDomains,
     &accounts::access_kinds::RightsOfAccounts,
     &accounts::access_kinds::TokenGenerations,
     &accounts::access_kinds::PasswordHashes,
@@ -19,6 +21,7 @@ const ACCESS_KINDS: &[&dyn AccessKind] = &[
     &sign_in::access_kinds::EndedSignIns,
     &sign_in::access_kinds::EnabledTwoFactors,
     &sign_in::access_kinds::LinkedIdentities,
+    &platform_sign_in::access_kind::LinkedPlatformIds,
     &api_keys::access_kind::UnrevokedApiKeys,
     &configuration::access_kind::SettingsWithAccess,
     &rooms::access_kind::RoomMemberships,
@@ -57,18 +60,21 @@ mod tests {
     use std::collections::BTreeSet;
 
     /// The table that each kind reads.
-    const TABLES_OF_KINDS: [(&str, &str); 14] = [
+    const TABLES_OF_KINDS: [(&str, &str); 17] = [
         ("accounts", "accounts"),
         ("api_keys", "sites"),
         ("blocks", "visitor_blocks"),
         ("deleted_site", "deleted_sites"),
         ("devices", "ended_registrations"),
+        ("granted_domains", "sites"),
         ("identities", "identity_bindings"),
         ("password_links", "password_links"),
         ("passwords", "accounts"),
+        ("platform_ids", "platform_accounts"),
         ("room_members", "room_members"),
         ("settings", "sites"),
         ("sign_ins", "sign_ins"),
+        ("suspension", "sites"),
         ("tokens", "accounts"),
         ("two_factors", "two_factors"),
         ("withdrawn_articles", "withdrawn_articles"),
@@ -76,11 +82,11 @@ mod tests {
 
     /// A restore brings their access back. The handbook's page on restores must say so.
     const TABLES_BEYOND_THE_LOG: &str = "conversation_links customer_visitors
-        encryption_keys import_jobs released_addresses";
+        encryption_keys import_jobs released_addresses sign_in_links";
 
     /// Their rows let nobody in, or only together with an account, a sign-in or another kind.
     const TABLES_WITHOUT_ACCESS: &str = "api_key_uses article_pictures article_revisions
-        article_vectors article_versions articles assistant_tests attachments audit calls
+        article_vectors article_versions articles assistant_tests attachments audit buyer_sites calls
         canned_replies change_counter change_log companies company_keys config_versions
         conversations_of_erased_customers customer_devices customer_terms customers
         deleted_conversations dismissed_notifications email_signatures encryption_key_holders
@@ -89,7 +95,7 @@ mod tests {
         member_keys model_calls notification_choices pending_removals push_subscriptions
         queued_tasks report_shares report_sums request_ids resolved_by_term review_comments reviews
         room_messages room_reads room_revisions rooms rule_counts saved_views seen_origins
-        sent_emails setup site_images sorted_questions stale_report_periods tag_renames
+        sent_emails setup site_images site_marks sorted_questions stale_report_periods tag_renames
         website_sources websites";
 
     /// A restore takes these back to their earlier state.

@@ -16,7 +16,7 @@ const ENTRIES_PER_TRANSACTION: usize = 200;
 impl DeskStore {
     /// Adding the same entry again changes nothing.
     pub(crate) async fn add_audit_entry(&self, entry: AuditEntry) -> StoreResult<()> {
-        let insert = insert_statement(&entry);
+        let insert = add_audit_entry_statement(&entry);
         // Such an entry repeats often, and PostgreSQL would log each failed insert.
         let insert =
             if entry.is_for_first_time() { insert } else { insert.or_missing("free audit id") };
@@ -32,7 +32,7 @@ impl DeskStore {
 
     pub(crate) async fn add_new_audit_entries(&self, entries: &[AuditEntry]) -> StoreResult<()> {
         for batch in entries.chunks(ENTRIES_PER_TRANSACTION) {
-            self.transaction(batch.iter().map(insert_statement).collect()).await?;
+            self.transaction(batch.iter().map(add_audit_entry_statement).collect()).await?;
         }
         Ok(())
     }
@@ -72,7 +72,7 @@ impl DeskStore {
     }
 }
 
-fn insert_statement(entry: &AuditEntry) -> Statement {
+pub(crate) fn add_audit_entry_statement(entry: &AuditEntry) -> Statement {
     // SQLite's trigger would fail the insert of an id that exists.
     sql!(
         "INSERT INTO audit ({COLUMNS}) SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10

@@ -10,5 +10,6 @@ pub(crate) mod audit_store;
 pub(crate) mod blocks;
 pub(crate) mod identity_secrets;
 pub(crate) mod passwords;
+pub(crate) mod platform_sign_in;
 pub(crate) mod removals;
 pub(crate) mod sign_in;

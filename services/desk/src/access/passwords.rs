@@ -106,6 +106,11 @@ impl PasswordChecker {
         Ok(checker)
     }
 
+    /// For an account that nobody signs in to with a password. Nobody knows the one behind it.
+    pub(crate) fn hash_of_no_password(&self) -> String {
+        self.decoy_hash.clone()
+    }
+
     /// Returns the hash as a PHC string, which follows the expiry if the password has one.
     pub(crate) async fn hash_password(&self, password: &Password) -> Result<String, DeskError> {
         let argon2 = self.argon2.clone();

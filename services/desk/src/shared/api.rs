@@ -86,9 +86,23 @@ impl ApiCall {
         )
     }
 
-    /// The only site that the call may read or change.
+    /// The only site that the call may read or change, unless it is the platform.
     pub(crate) fn site(&self) -> &SiteId {
         &self.caller.site
+    }
+
+    /// The site that a request of the operator names.
+    pub(crate) fn parse_operated_site(&self, name: &str) -> Result<SiteId, ApiError> {
+        if !self.site().is_platform() {
+            return Err(ApiError::Forbidden("only the operator may do this".into()));
+        }
+        match name.parse::<SiteId>() {
+            Ok(site) if !site.is_platform() => Ok(site),
+            _ => Err(ApiError::invalid_field(
+                "site",
+                "must have 1 to 64 characters of a-z, 0-9 and -",
+            )),
+        }
     }
 
     /// `NotFound` unless the caller may read the conversation. Its owner decides that.

@@ -2,15 +2,16 @@
 //! rejections. Every limit by person, network or site goes through here.
 
 use crate::settings::GatewaySettings;
-use frontdesk_core::ids::ConversationId;
+use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::limits::{
-    ActiveStaff, BusyRequester, Counting, HeldBudgets, LIMITS, LimitExceeded, RateBudgets,
-    RecentActivity, RequestCounts, Requester, Resource,
+    ActiveStaff, BusyRequester, Counting, HeldBudgets, LIMITS, LimitExceeded, LimitScope,
+    RateBudgets, RecentActivity, RequestCounts, Requester, Resource, SiteLimits,
 };
 use frontdesk_runtime::clock::Clock;
 use frontdesk_runtime::outbound::NetworkRange;
+use frontdesk_telemetry::busiest_sites::{BUSIEST_SITE_COUNT, replace_busiest_sites};
 use frontdesk_telemetry::metric_catalog;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -30,6 +31,8 @@ pub(crate) struct Limiter {
     held: BTreeMap<Resource, Arc<Mutex<HeldBudgets>>>,
     activity: Mutex<RecentActivity>,
     active_staff: Mutex<ActiveStaff>,
+    /// Only the sites that have limits of their own, and that somebody has called since the start.
+    site_limits: RwLock<BTreeMap<SiteId, SiteLimits>>,
 }
 
 /// Gives a held amount back when it is dropped.
@@ -67,7 +70,19 @@ impl Limiter {
             held,
             activity: Mutex::default(),
             active_staff: Mutex::default(),
+            site_limits: RwLock::default(),
         }
+    }
+
+    pub(crate) fn set_site_limits(&self, site: &SiteId, limits: &SiteLimits) {
+        let wanted = if limits.amounts().is_empty() { None } else { Some(limits) };
+        if self.site_limits.read().get(site) == wanted {
+            return;
+        }
+
+        let mut by_site = self.site_limits.write();
+        by_site.remove(site);
+        by_site.extend(wanted.map(|limits| (site.clone(), limits.clone())));
     }
 
     /// Spends an amount of a resource that is counted as a rate.
@@ -174,6 +189,17 @@ impl Limiter {
         activity.busiest_requesters(limit, self.started_at.elapsed())
     }
 
+    pub(crate) fn publish_busiest_sites(&self) {
+        let busiest = self.busiest_requesters(BUSIEST_SITE_COUNT).into_iter();
+        let sites = busiest.filter(|busy| busy.scope == LimitScope::Site);
+        let mut requests = Vec::from_iter(sites.map(|site| (site.id, site.counts.total())));
+        // Without any series, a quiet minute would look like a broken panel.
+        if requests.is_empty() {
+            requests.push(("(none)".to_owned(), 0));
+        }
+        replace_busiest_sites(requests);
+    }
+
     fn count_rejection(&self, requester: &Requester, rejection: &LimitExceeded) {
         metric_catalog::REJECTED.with_labels([rejection.limit.name]).increment(1);
         let counts = RequestCounts { accepted: 0, rejected: 1 };
@@ -195,12 +221,18 @@ impl Limiter {
         {
             return None;
         }
-        if !resource.grows_with_staff(requester) {
-            return Some(Cow::Borrowed(requester));
-        }
 
-        let now = self.started_at.elapsed();
-        Some(Cow::Owned(self.active_staff.lock().with_grown_budgets(requester, now)))
+        let mut requester = Cow::Borrowed(requester);
+        if resource.grows_with_staff(&requester) {
+            let now = self.started_at.elapsed();
+            requester = Cow::Owned(self.active_staff.lock().with_grown_budgets(&requester, now));
+        }
+        if let Some(site) = requester.site()
+            && let Some(limits) = self.site_limits.read().get(site)
+        {
+            requester = Cow::Owned(requester.into_owned().with_site_limits(limits));
+        }
+        Some(requester)
     }
 }
 

@@ -111,8 +111,11 @@ impl PeerAddress {
 
     /// A client at this address whose token has been verified.
     pub(crate) fn signed_in_requester(self, principal: &Principal) -> Requester {
-        let requester =
-            self.anonymous_requester().with_site(principal.site.clone()).with_person(principal.id);
+        let mut requester = self.anonymous_requester().with_site(principal.site.clone());
+        // One key works for all sellers of a platform, so the budgets of one person would not do.
+        if !principal.is_operator() {
+            requester = requester.with_person(principal.id);
+        }
         if principal.agent_id().is_some() { requester.into_staff() } else { requester }
     }
 

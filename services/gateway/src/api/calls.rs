@@ -1,6 +1,7 @@
 //! The first half of every call, whatever its transport: it checks the caller and the budget, and
 //! produces the `Call` that a handler gets.
 
+use super::operator_calls::{check_operator_access, enter_site, find_named_site};
 use super::rejected_calls::record_rejected_call;
 use super::state::ApiState;
 use crate::admission::call_rejection::CallRejection;
@@ -109,6 +110,7 @@ impl PublicCall {
         let site =
             site.ok_or_else(|| ApiError::Unauthenticated("no site has this site_key".into()))?;
         self.peer.check_pass_covers_site(&site.id)?;
+        self.admit_site(&site)?;
         check_page_origin(self, &site, self.page.as_ref())?;
         Ok(site)
     }
@@ -122,13 +124,21 @@ impl Call {
         headers: &HeaderMap,
         mut token: VerifiedToken,
     ) -> Result<Self, CallRejection> {
-        if let Err(error) = check_access(&method.rules, &mut token) {
-            let caller = &token.principal;
-            return Err(record_rejected_call(gateway, method, peer, caller, error.into()).await);
-        }
+        let access = if token.principal.is_operator() {
+            check_operator_access(&method.rules, find_named_site(headers)).map(Some)
+        } else {
+            check_access(&method.rules, &mut token).map(|()| None)
+        };
+        let operated_site = match access {
+            Ok(site) => site,
+            Err(error) => {
+                let caller = &token.principal;
+                return Err(record_rejected_call(gateway, method, peer, caller, error.into()).await);
+            }
+        };
 
         let author = audit::audit_author(gateway, &token.principal, peer);
-        let author = author.ok_or_else(|| forbidden("only the staff may do this"))?;
+        let mut author = author.ok_or_else(|| forbidden("only the staff may do this"))?;
         let limiter = &gateway.limiter;
         let requester = peer.signed_in_requester(&token.principal);
         let spend_one = |resource| limiter.spend(resource, &requester, 1).map(|()| None);
@@ -143,6 +153,15 @@ impl Call {
         };
         if matches!(method.rules.budget(), Budget::Lists | Budget::ExpensiveQueries) {
             gateway.overload.admit_query(&token.principal.site).await?;
+        }
+
+        if let Some(site) = operated_site {
+            // A site's administrators must be able to tell the operator from their own bots.
+            author.name = format!("operator ({})", author.name).into();
+            author.role = UserRole::Administrator;
+            if method.rules.callers() != Callers::Operator {
+                enter_site(gateway, method, &mut token.principal, &author, site).await?;
+            }
         }
 
         let device = ClientDevice::new(peer, headers);
@@ -196,6 +215,10 @@ impl Call {
 
 /// A person passes by their role, and a key by its scopes. A method without a scope is for people.
 pub(super) fn check_access(rules: &CallRules, token: &mut VerifiedToken) -> Result<(), ApiError> {
+    if rules.callers() == Callers::Operator {
+        return Err(forbidden("only the operator may do this"));
+    }
+
     let has_key = token.basis.api_key_id().is_some();
     match scope_from_proto(rules.scope()) {
         Some(scope) if has_key => return apply_key_scope(token, scope),

@@ -7,6 +7,7 @@ use crate::admission::peer_address::PeerAddress;
 use crate::admission::route_list::RouteList;
 use crate::admission::small_bodies::read_limited_body;
 use crate::identity::http_callers::authenticate_request;
+use crate::identity::postpone_if_suspended;
 use crate::pages::files::attachments::serve_linked_file;
 use axum::Extension;
 use axum::extract::{Path, Request, State};
@@ -41,8 +42,8 @@ async fn serve_hook(
 ) -> Result<Response, HttpError> {
     let site: SiteId = site.parse()?;
     let (head, body) = request.into_parts();
-    let found = shared.deps.desk.find_site_config(&site);
-    found.await?.ok_or_else(|| ApiError::NotFound("channel".into()))?;
+    let found = shared.find_open_site(&site).await.map_err(postpone_if_suspended)?;
+    found.ok_or_else(|| ApiError::NotFound("channel".into()))?;
     let request = HookRequest {
         body: read_limited_body(body, MAX_HOOK_BYTES).await?.into(),
         is_get: head.method != Method::POST,

@@ -5,6 +5,7 @@ use super::state::ApiState;
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
 use crate::identity::http_callers::authenticate_request;
+use crate::identity::postpone_if_suspended;
 use crate::identity::tokens::VerifiedToken;
 use crate::pages::files::upload_body::unfinished_upload_error;
 use axum::Extension;
@@ -37,7 +38,7 @@ pub(crate) async fn serve_incoming_email(
     body: Body,
 ) -> Result<Response, HttpError> {
     let VerifiedToken { principal: caller, basis, .. } =
-        authenticate_request(&shared, peer, &headers).await?;
+        authenticate_request(&shared, peer, &headers).await.map_err(postpone_if_suspended)?;
     let log_denial = |error: &ApiError| {
         shared.security_log.log_rejection(peer.ip, Some(&caller), "email", error);
     };

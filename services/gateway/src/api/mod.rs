@@ -33,6 +33,7 @@ mod incoming_email;
 pub(crate) mod json_requests;
 mod mcp_tools;
 pub(crate) mod openapi;
+mod operator_calls;
 mod over_grpc;
 mod over_http;
 mod over_mcp;

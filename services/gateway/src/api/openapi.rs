@@ -7,7 +7,7 @@ use axum::response::IntoResponse;
 use frontdesk_desk_core::sites::configuration::schema::SITE_SCHEMA;
 use frontdesk_desk_rpc::api_methods::{ApiMethod, SchemaError, api_methods};
 use frontdesk_desk_rpc::convert::enums::scope_from_proto;
-use frontdesk_proto::v1::{Callers, Sensitivity};
+use frontdesk_proto::v1::{Callers, OperatorReach, Sensitivity};
 use frontdesk_rpc::ApiError;
 use prost_reflect::{DescriptorPool, EnumDescriptor, FieldDescriptor, FileDescriptor, Kind};
 use serde_json::{Map, Value, json};
@@ -137,8 +137,15 @@ fn describe_rules(method: &ApiMethod) -> String {
         Callers::Staff => "Agents, supervisors and administrators may call.",
         Callers::Supervisors => "Supervisors and administrators may call.",
         Callers::Administrators | Callers::Unspecified => "Administrators may call.",
+        Callers::Operator => "Only an operator's key may call.",
     }
     .to_owned();
+
+    text += match method.rules.operator() {
+        OperatorReach::Unspecified => "",
+        OperatorReach::Platform => " So may the operator, with `KEY@_platform`.",
+        OperatorReach::AnySite => " So may the operator, with `KEY@SITE` or `KEY@_platform`.",
+    };
 
     if let Some(scope) = scope_from_proto(method.rules.scope()) {
         text += &format!(" So may API keys with the scope `{}`.", scope.as_str());

@@ -294,6 +294,7 @@ async fn expensive_queries_are_limited_per_person_and_site() {
     {
         let _running: Vec<_> = people.into_iter().map(begin_query).collect();
         let methods = api_methods().unwrap().iter();
+        let methods = methods.filter(|method| method.rules.callers() != Callers::Operator);
         for method in methods.filter(|method| method.rules.budget() == Budget::ExpensiveQueries) {
             let route = sample_route(method);
             assert_eq!(call(&fixture, &token, &route, "").await.status, 429, "{route}");

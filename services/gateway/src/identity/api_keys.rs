@@ -6,9 +6,10 @@ use crate::admission::call_rejection::CallRejection;
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::token_lifetime;
 use crate::identity::tokens::VerifiedToken;
+use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::{Requester, Resource};
-use frontdesk_desk_rpc::api_keys::{ApiKeyWithAccount, SentApiKey};
+use frontdesk_desk_rpc::api_keys::{ApiKeyWithAccount, OPERATOR_KEY_PREFIX, SentApiKey};
 use frontdesk_desk_rpc::convert::enums::scope_to_proto;
 use frontdesk_desk_rpc::sign_in::SignInTimeAndAddress;
 use frontdesk_proto::v1;
@@ -29,6 +30,9 @@ pub(crate) async fn verify_api_key(
     key: &str,
 ) -> Result<VerifiedToken, ApiError> {
     let key = parse_api_key(key)?;
+    if key.site.is_platform() {
+        frontdesk_rpc::check_format_is_active(DataFormat::SECOND)?;
+    }
     let requester = Requester::from_address(address);
     shared.limiter.spend(Resource::SignInAttempts, &requester, 1)?;
     let found = shared.deps.desk.find_api_key(key).await;
@@ -63,6 +67,11 @@ pub(crate) async fn sign_in_with_api_key(
     let origin = SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() };
     let sign_in =
         async { shared.deps.desk.sign_in_with_api_key(parse_api_key(key)?, origin).await };
+    if key.trim().starts_with(OPERATOR_KEY_PREFIX) {
+        let problem =
+            "an operator's key opens no connection; send it as the bearer token of a call";
+        return Err(ApiError::Forbidden(problem.into()).into());
+    }
     let result = sign_in.await;
     if let Ok(_) | Err(ApiError::Unauthenticated(_)) = result {
         let label = if result.is_ok() { "ok" } else { "rejected" };
@@ -74,6 +83,7 @@ pub(crate) async fn sign_in_with_api_key(
     }
 
     let ApiKeyWithAccount { key, account } = result?;
+    shared.find_open_site(&account.site).await?;
     let scopes = key.scopes.iter().map(|scope| scope_to_proto(*scope).into()).collect();
     let basis = SessionBasis::ApiKey { id: key.id, scopes: key.scopes };
     Ok(v1::Token { scopes, ..issue_account_token(shared, &account, &basis)? })

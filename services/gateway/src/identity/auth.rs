@@ -7,7 +7,8 @@ use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
 use crate::identity::api_keys::{check_relay_not_revoked, is_api_key_revoked, verify_api_key};
 use crate::identity::conversation_links::check_link_not_ended;
-use crate::identity::customers::{check_anonymous_visitors_allowed, issue_customer_token};
+use crate::identity::customers::{SentJwt, check_anonymous_visitors_allowed, issue_customer_token};
+use crate::identity::page_origins::CallingPage;
 use crate::identity::proof_of_work::verify_proof;
 use crate::identity::queue_limit::load_readable_queues;
 use crate::identity::session_basis::SessionBasis;
@@ -19,7 +20,7 @@ use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::access::identity::open_sign_ins::TokenOrigin;
 use frontdesk_desk_core::sites::configuration::{AgentAccount, SiteConfig};
-use frontdesk_desk_rpc::api_keys::API_KEY_PREFIX;
+use frontdesk_desk_rpc::api_keys::has_key_prefix;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use uuid::Uuid;
@@ -33,6 +34,7 @@ pub(crate) async fn issue_visitor_token(
     shared: &IdentityState,
     peer: PeerAddress,
     config: &SiteConfig,
+    page: Option<&CallingPage>,
     request: &v1::IssueVisitorTokenRequest,
 ) -> Result<v1::Token, CallRejection> {
     let site = &config.id;
@@ -47,8 +49,8 @@ pub(crate) async fn issue_visitor_token(
         .filter(|v| v.basis.is_ordinary());
     if !request.identity_token.is_empty() {
         let anonymous = earlier.map(|earlier| VisitorId::from_uuid(earlier.principal.id));
-        return issue_customer_token(shared, peer, config, &request.identity_token, anonymous)
-            .await;
+        let jwt = SentJwt { text: &request.identity_token, page };
+        return issue_customer_token(shared, peer, config, jwt, anonymous).await;
     }
 
     check_anonymous_visitors_allowed(config)
@@ -136,7 +138,7 @@ async fn verify_bearer(
     peer: PeerAddress,
     bearer: &str,
 ) -> Result<VerifiedToken, ApiError> {
-    let mut token = if bearer.starts_with(API_KEY_PREFIX) {
+    let mut token = if has_key_prefix(bearer) {
         verify_api_key(shared, peer.ip, bearer).await?
     } else {
         shared.token_issuer.verify_with_grace(bearer, shared.now(), Millis::ZERO)?
@@ -157,13 +159,14 @@ pub(crate) async fn check_not_revoked(
 ) -> Result<Principal, ApiError> {
     check_link_not_ended(shared, basis).await?;
     check_relay_not_revoked(shared, &principal.site, basis).await?;
-    let Some(agent) = principal.agent_id() else {
-        // Visitors go on while no desk answers.
-        if let Ok(None) = shared.deps.find_site(&principal.site).await {
-            return Err(ApiError::Unauthenticated("the site does not exist".into()));
-        }
-        return Ok(principal.clone());
-    };
+    match shared.deps.find_site(&principal.site).await {
+        Ok(Some(site)) => shared.admit_site(&site)?,
+        Ok(None) => return Err(ApiError::Unauthenticated("the site does not exist".into())),
+        // Callers go on while no desk answers.
+        Err(_) => {}
+    }
+
+    let Some(agent) = principal.agent_id() else { return Ok(principal.clone()) };
     let account = shared
         .deps
         .find_account(&principal.site, agent)

@@ -6,9 +6,14 @@ use super::token_issuing::{issue_token_with_lifetime, visitor_principal};
 use crate::admission::call_rejection::CallRejection;
 use crate::admission::peer_address::PeerAddress;
 use crate::identity::identity_secrets::derive_valid_secrets;
-use crate::identity::identity_token::{IdentityKeys, VerifiedIdentity, verify_identity_token};
+use crate::identity::identity_token::{
+    BuyerReach, IdentityKeys, IdentityTokenError, VerifiedIdentity, verify_buyer_token,
+    verify_identity_token,
+};
+use crate::identity::page_origins::{CallingPage, check_page_origin};
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::tokens::TokenContent;
+use frontdesk_conversation::SignedCustomer;
 use frontdesk_conversation::access::SystemRight;
 use frontdesk_conversation::{Command, CommandEnvelope, ConversationPhase, CustomerSignIn};
 use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
@@ -16,7 +21,9 @@ use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Origin, Principal};
 use frontdesk_core::visitor_ids::customer_visitor_id;
+use frontdesk_core::visitor_ids::{BUYER_ID_PREFIX, buyer_visitor_id};
 use frontdesk_desk_core::sites::configuration::SiteConfig;
+use frontdesk_desk_rpc::desk::find_platform;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
@@ -25,24 +32,76 @@ use std::sync::Arc;
 const MAX_SEARCHED_CONVERSATIONS: u32 = 100;
 
 pub(crate) fn check_anonymous_visitors_allowed(site: &SiteConfig) -> Result<(), ApiError> {
-    match site.identity.allow_anonymous {
-        true => Ok(()),
-        false => Err(ApiError::Forbidden("only signed-in customers may chat on this site".into())),
+    if site.identity.allow_anonymous && !site.id.is_platform() {
+        return Ok(());
     }
+    Err(ApiError::Forbidden("only signed-in customers may chat on this site".into()))
+}
+
+/// A JWT, with the page that has sent it.
+#[derive(Clone, Copy)]
+pub(crate) struct SentJwt<'a> {
+    pub(crate) text: &'a str,
+    pub(crate) page: Option<&'a CallingPage>,
+}
+
+fn with_identity_keys<T>(
+    shared: &IdentityState,
+    signer: &SiteConfig,
+    verify: impl FnOnce(&IdentityKeys<'_>) -> T,
+) -> T {
+    let secrets = &derive_valid_secrets(&shared.token_issuer, signer, shared.now());
+    let public_keys = &Vec::from_iter(signer.identity.public_keys.iter().map(|key| key.0));
+    verify(&IdentityKeys { site: &signer.id, secrets, public_keys })
+}
+
+/// Accepts the signature of the platform, or else that of the site.
+pub(crate) async fn verify_customer(
+    shared: &IdentityState,
+    site: &SiteConfig,
+    jwt: SentJwt<'_>,
+) -> Result<VerifiedIdentity, CallRejection> {
+    let now = shared.now();
+    let platform = find_platform(&*shared.deps.desk).await;
+    if let Ok(Some(platform)) = &platform {
+        let verify = |keys: &IdentityKeys<'_>| verify_buyer_token(jwt.text, keys, &site.id, now);
+        if let Some((identity, reach)) = with_identity_keys(shared, platform, verify)? {
+            // Whoever runs the page has the JWT, so a seller's page must not work with one for all sites.
+            if reach == BuyerReach::AllSites {
+                check_page_origin(shared, platform, jwt.page)?;
+            }
+            return Ok(identity);
+        }
+    }
+
+    let verified =
+        with_identity_keys(shared, site, |keys| verify_identity_token(jwt.text, keys, now));
+    let is_of_other_signer = matches!(
+        verified,
+        Err(IdentityTokenError::NoSecret
+            | IdentityTokenError::NoPublicKey
+            | IdentityTokenError::Signature)
+    );
+    // A site's own customers go on while the platform cannot be read.
+    if is_of_other_signer && platform?.is_some() && site.belongs_to_seller() {
+        return Err(IdentityTokenError::Signature.into());
+    }
+    Ok(verified?)
+}
+
+/// Her id on the platform, if the platform has signed the customer in.
+pub(crate) fn find_buyer(customer: &SignedCustomer) -> Option<VisitorId> {
+    customer.id.strip_prefix(BUYER_ID_PREFIX).map(buyer_visitor_id)
 }
 
 /// Verifies the JWT, and counts one request of its customer.
-pub(crate) fn admit_customer(
+pub(crate) async fn admit_customer(
     shared: &IdentityState,
     peer: PeerAddress,
     site: &SiteConfig,
-    jwt: &str,
+    jwt: SentJwt<'_>,
 ) -> Result<(Principal, VerifiedIdentity), CallRejection> {
-    let now = shared.now();
-    let secrets = derive_valid_secrets(&shared.token_issuer, site, now);
-    let public_keys = &site.identity.public_keys.iter().map(|key| key.0).collect::<Vec<_>>();
-    let keys = IdentityKeys { site: &site.id, secrets: &secrets, public_keys };
-    let identity = verify_identity_token(jwt, &keys, now)?;
+    let identity = verify_customer(shared, site, jwt).await?;
     let customer = &identity.customer;
     let visitor = customer_visitor_id(&site.id, &customer.id);
     let principal = visitor_principal(&site.id, visitor.as_uuid(), customer.name.clone());
@@ -56,11 +115,11 @@ pub(crate) async fn issue_customer_token(
     shared: &IdentityState,
     peer: PeerAddress,
     site: &SiteConfig,
-    jwt: &str,
+    jwt: SentJwt<'_>,
     anonymous_visitor: Option<VisitorId>,
 ) -> Result<v1::Token, CallRejection> {
     let now = shared.now();
-    let (principal, identity) = admit_customer(shared, peer, site, jwt)?;
+    let (principal, identity) = admit_customer(shared, peer, site, jwt).await?;
     let visitor = VisitorId::from_uuid(principal.id);
     let customer = Arc::new(identity.customer);
     if let Some(anonymous_visitor) = anonymous_visitor {
@@ -104,6 +163,11 @@ async fn move_open_conversations(
         .await?;
     summaries.retain(|summary| !matches!(summary.phase, ConversationPhase::Resolved { .. }));
 
+    if let Some(buyer) = find_buyer(&sign_in.customer)
+        && !summaries.is_empty()
+    {
+        shared.deps.desk.add_buyer_to_site(buyer, site).await?;
+    }
     for summary in summaries {
         let command = Command::IdentifyCustomer(sign_in.clone());
         let envelope =

@@ -15,6 +15,7 @@ use frontdesk_core::addresses::Verification;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::visitor_ids::{BUYER_ID_PREFIX, MAX_BUYER_ID_BYTES};
 use frontdesk_rpc::ApiError;
 use ring::{hmac, signature};
 use serde_json::{Map, Value};
@@ -66,6 +67,8 @@ pub(crate) enum IdentityTokenError {
     Lifetime,
     #[error("the identity token is for another site; `aud` must be absent or the site's name")]
     Audience,
+    #[error("the platform's identity token needs `aud`: `_platform`, or the site of `site_key`")]
+    PlatformAudience,
     #[error("the identity token has an invalid claim: {0}")]
     Claims(&'static str),
 }
@@ -94,7 +97,9 @@ impl From<IdentityTokenError> for CallRejection {
             IdentityTokenError::Expired => "identity_expired",
             IdentityTokenError::NotYetValid => "identity_not_yet_valid",
             IdentityTokenError::Lifetime => "identity_lifetime",
-            IdentityTokenError::Audience => "identity_audience",
+            IdentityTokenError::Audience | IdentityTokenError::PlatformAudience => {
+                "identity_audience"
+            }
             IdentityTokenError::Claims(_) => "identity_claims",
         };
         Self::with_reason(reason, ApiError::Unauthenticated(error.to_string()))
@@ -109,15 +114,52 @@ pub(crate) fn verify_identity_token(
     // Templates and shells often add a line break.
     let claims = verify_jwt_signature(jwt.trim(), keys)?;
     let expires_at = check_validity_period(&claims, now)?;
-    let is_site = |audience: &Value| audience.as_str() == Some(keys.site.as_str());
-    match find_claim(&claims, "aud") {
-        None => {}
-        Some(Value::Array(audiences)) if audiences.iter().any(is_site) => {}
-        Some(audience) if is_site(audience) => {}
-        Some(_) => return Err(IdentityTokenError::Audience),
+    if find_claim(&claims, "aud").is_some() && !has_audience(&claims, keys.site) {
+        return Err(IdentityTokenError::Audience);
     }
     let customer = read_customer(&claims).map_err(IdentityTokenError::Claims)?;
     Ok(VerifiedIdentity { customer, expires_at })
+}
+
+/// The sites on which a JWT of the platform is valid.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum BuyerReach {
+    OneSite,
+    AllSites,
+}
+
+/// `None` unless the platform has signed it. Its `aud` is required, because a seller could take a JWT
+/// without one from its own page, and read what the buyer has written to others.
+pub(crate) fn verify_buyer_token(
+    jwt: &str,
+    platform_keys: &IdentityKeys<'_>,
+    site: &SiteId,
+    now: Timestamp,
+) -> Result<Option<(VerifiedIdentity, BuyerReach)>, IdentityTokenError> {
+    let Ok(claims) = verify_jwt_signature(jwt.trim(), platform_keys) else { return Ok(None) };
+    let expires_at = check_validity_period(&claims, now)?;
+    let reach = if has_audience(&claims, platform_keys.site) {
+        BuyerReach::AllSites
+    } else if has_audience(&claims, site) {
+        BuyerReach::OneSite
+    } else {
+        return Err(IdentityTokenError::PlatformAudience);
+    };
+
+    let mut customer = read_customer(&claims).map_err(IdentityTokenError::Claims)?;
+    if customer.id.len() > MAX_BUYER_ID_BYTES {
+        return Err(IdentityTokenError::Claims("a buyer's `sub` has at most 245 bytes"));
+    }
+    customer.id = format!("{BUYER_ID_PREFIX}{}", customer.id).into();
+    Ok(Some((VerifiedIdentity { customer, expires_at }, reach)))
+}
+
+fn has_audience(claims: &JsonObject, site: &SiteId) -> bool {
+    let is_site = |audience: &Value| audience.as_str() == Some(site.as_str());
+    match find_claim(claims, "aud") {
+        Some(Value::Array(audiences)) => audiences.iter().any(is_site),
+        audience => audience.is_some_and(is_site),
+    }
 }
 
 /// Returns the claims.
@@ -193,6 +235,10 @@ pub(crate) fn read_customer(claims: &JsonObject) -> Result<SignedCustomer, &'sta
         Some(Value::Number(id)) if !id.is_f64() => id.to_string(),
         _ => return Err("`sub` must be an integer or a string of 1 to 255 bytes"),
     };
+    // A seller must not write in a buyer's name, even on its own site.
+    if id.starts_with(BUYER_ID_PREFIX) {
+        return Err("`sub` must not begin with `_platform:`");
+    }
 
     let read_text = |name| find_claim(claims, name).map_or(Some(""), Value::as_str);
     // Customers choose their names, so a long one must not lock them out.

@@ -23,6 +23,7 @@ mod rejected_pages;
 mod security_log;
 pub(crate) mod session_basis;
 pub(crate) mod sign_in;
+mod site_admission;
 mod state;
 pub(super) mod token_issuing;
 pub(crate) mod token_lifetimes;
@@ -30,6 +31,7 @@ pub(crate) mod tokens;
 pub(crate) mod visitor_blocks;
 
 use crate::admission::route_list::RouteList;
+pub(crate) use site_admission::postpone_if_suspended;
 pub(crate) use state::IdentityState;
 use std::sync::Arc;
 

@@ -20,6 +20,8 @@ pub(crate) enum SessionBasis {
     Ordinary,
     /// A member of the staff who has signed in.
     SignIn(SignInId),
+    /// A sign-in that began with the operator's link. Only it may switch to another site.
+    PlatformSignIn(SignInId),
     /// A sign-in with a password that Frontdesk has generated. Others have seen that password, so
     /// the token can only replace it: see `TokenUse`.
     GeneratedPassword(SignInId),
@@ -54,7 +56,10 @@ impl SessionBasis {
     }
 
     pub(crate) fn sign_in_id(&self) -> Option<SignInId> {
-        if let Self::SignIn(id) | Self::GeneratedPassword(id) = self { Some(*id) } else { None }
+        match self {
+            Self::SignIn(id) | Self::PlatformSignIn(id) | Self::GeneratedPassword(id) => Some(*id),
+            _ => None,
+        }
     }
 
     pub(crate) fn customer(&self) -> Option<&Arc<SignedCustomer>> {
@@ -82,6 +87,7 @@ impl SessionBasis {
             Self::ConversationLink { conversation, .. } => ConversationScope::Only(*conversation),
             Self::Ordinary
             | Self::SignIn(_)
+            | Self::PlatformSignIn(_)
             | Self::GeneratedPassword(_)
             | Self::Customer(_)
             | Self::Relayed { .. }

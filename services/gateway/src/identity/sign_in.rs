@@ -59,6 +59,9 @@ pub(crate) enum SignInProof {
     GeneratedPassword,
     /// With the token of a session that began at this time. That session gets no longer.
     EarlierSession(Timestamp),
+    /// With the operator's link, which was used at this time. The platform has checked the person, as
+    /// a provider does.
+    Platform(Timestamp),
 }
 
 /// Checks a password, and then two-factor authentication.
@@ -234,15 +237,21 @@ pub(crate) async fn issue_staff_token(
     account: &AgentAccount,
     proof: SignInProof,
 ) -> Result<v1::Token, ApiError> {
+    let site = shared.find_open_site(&account.site).await?;
+    site.ok_or_else(|| ApiError::Unauthenticated("the site does not exist".into()))?;
+
     let now = shared.now();
     let generation = account.token_generation;
-    let signed_in_at = if let SignInProof::EarlierSession(start) = proof { start } else { now };
+    let signed_in_at = match proof {
+        SignInProof::EarlierSession(start) | SignInProof::Platform(start) => start,
+        SignInProof::Provider | SignInProof::Password | SignInProof::GeneratedPassword => now,
+    };
     let expires_at = staff_session_end(&shared.settings, signed_in_at);
     let added = shared.deps.desk.add_sign_in(NewSignIn {
         site: account.site.clone(),
         account: account.id,
         token_generation: generation,
-        with_provider: matches!(proof, SignInProof::Provider),
+        with_provider: matches!(proof, SignInProof::Provider | SignInProof::Platform(_)),
         origin: SignInTimeAndAddress { at: now, client_address: device.address.to_string() },
         user_agent: device.user_agent.clone(),
         expires_at,
@@ -251,6 +260,7 @@ pub(crate) async fn issue_staff_token(
     let sign_in = added.await?;
     let basis = &match proof {
         SignInProof::GeneratedPassword => SessionBasis::GeneratedPassword(sign_in),
+        SignInProof::Platform(_) => SessionBasis::PlatformSignIn(sign_in),
         _ => SessionBasis::SignIn(sign_in),
     };
     let principal = &principal_of_account(account);

@@ -99,14 +99,14 @@ impl ConnectionTable {
         self.0.lock().iter().map(to_status).collect()
     }
 
-    pub(crate) fn connected_sites(&self) -> Vec<SiteId> {
+    pub(crate) fn connected_sites(&self, is_wanted: impl Fn(&SiteId) -> bool) -> Vec<SiteId> {
         let entries = self.0.lock();
-        let mut sites = BTreeSet::new();
-        sites.extend(entries.values().filter_map(|entry| Some(&entry.credentials.as_ref()?.site)));
+        let sites = entries.values().filter_map(|entry| Some(&entry.credentials.as_ref()?.site));
+        let sites = BTreeSet::from_iter(sites.filter(|site| is_wanted(site)));
         sites.into_iter().cloned().collect()
     }
 
-    pub(crate) fn close_deleted_site(&self, site: &SiteId) {
+    pub(crate) fn close_site(&self, site: &SiteId) {
         self.close_if(CloseCode::TokenRejected, |credentials| credentials.site == *site);
     }
 

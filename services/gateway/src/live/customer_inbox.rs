@@ -7,11 +7,12 @@
 
 use super::registry::ReaderConnection;
 use super::state::LiveState;
-use super::watchers::customer_inboxes::{SnapshotLoad, visitor_of};
-use frontdesk_conversation::customer_inbox::{InboxPosition, InboxWatchList, UnreadTally};
+use super::watchers::customer_inboxes::{LoadedInbox, SnapshotLoad, name_site_in_row, visitor_of};
+use frontdesk_conversation::customer_inbox::{InboxPosition, InboxWatchList};
 use frontdesk_conversation_proto::summary_to_inbox_row;
 use frontdesk_conversation_rpc::api::customer_inbox::load_customer_inbox;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_rpc::buyer_inbox::{BuyersSites, load_buyer_inbox};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::WorkCause;
@@ -34,11 +35,15 @@ pub(super) async fn load_page(
     reader: &ReaderConnection,
     after: Option<InboxPosition>,
     page_size: u32,
-) -> Result<(v1::CustomerInbox, UnreadTally), ApiError> {
+) -> Result<LoadedInbox, ApiError> {
     let site = &reader.principal.site;
-    let inbox =
-        load_customer_inbox(&*shared.deps.sessions, site, visitor_of(reader), after, page_size)
-            .await?;
+    let visitor = visitor_of(reader);
+    let sessions = &*shared.deps.sessions;
+    let (inbox, sites) = if site.is_platform() {
+        load_buyer_inbox((&*shared.deps.desk, sessions), visitor, after, page_size).await?
+    } else {
+        (load_customer_inbox(sessions, site, visitor, after, page_size).await?, BuyersSites::new())
+    };
 
     let mut rows = Vec::new();
     let mut bytes = 0;
@@ -46,7 +51,10 @@ pub(super) async fn load_page(
         if bytes > MAX_PAGE_BYTES {
             break;
         }
-        let row = summary_to_inbox_row(summary);
+        let mut row = summary_to_inbox_row(summary);
+        if let Some(site) = sites.get(&summary.site) {
+            name_site_in_row(&mut row, site);
+        }
         bytes += row.encoded_len();
         rows.push(row);
     }
@@ -61,7 +69,7 @@ pub(super) async fn load_page(
             .unwrap_or_default(),
         ..Default::default()
     };
-    Ok((page, inbox.tally))
+    Ok(LoadedInbox { page, tally: inbox.tally, sites })
 }
 
 fn write_page_token(position: InboxPosition) -> String {
@@ -104,8 +112,8 @@ pub(super) async fn begin_watching(
 }
 
 async fn send_snapshot(shared: &LiveState, load: &SnapshotLoad) -> Result<(), ApiError> {
-    let (page, tally) = load_page(shared, &load.reader, None, load.page_size).await?;
-    shared.customer_inboxes.finish_load(load, page, tally);
+    let loaded = load_page(shared, &load.reader, None, load.page_size).await?;
+    shared.customer_inboxes.finish_load(load, loaded);
     Ok(())
 }
 

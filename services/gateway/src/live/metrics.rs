@@ -4,6 +4,9 @@
 use crate::live::frames::outbox::HARD_LIMIT_FRAMES;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_telemetry::metric_catalog::{self, Counter, Gauge, Histogram};
+use std::time::Duration;
+
+pub(crate) const BUSIEST_SITES_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum TransportKind {

@@ -36,6 +36,7 @@ pub(crate) mod worker_tick;
 use crate::admission::route_list::RouteList;
 use crate::identity::IdentityState;
 use agents::agent_profiles::sync_profiles_to_presence;
+use agents::staffed_sites::keep_staffed_sites_awake;
 use delivery::dispatch::{
     dispatch_bus_deliveries, forward_presence_changes, reattach_moved_shards,
 };
@@ -67,11 +68,17 @@ pub(crate) fn start_layer(identity: Arc<IdentityState>) -> Arc<TransportState> {
     );
     tasks.spawn_restarting("gateway.presence", with_clone(&live, forward_presence_changes));
     tasks.spawn_restarting("gateway.profiles", with_clone(&live, sync_profiles_to_presence));
+    tasks.spawn_restarting("gateway.staffed_sites", with_clone(&live, keep_staffed_sites_awake));
     tasks.spawn_restarting("gateway.revoked_sessions", with_clone(&live, watch_revoked_sessions));
     let check_offers = with_clone(&live, |live: Arc<LiveState>| async move {
         live.offer_watch.check_chats(&live.deps).await;
     });
     tasks.spawn_job(Job::every("gateway.check_offers", offer_watch::CHECK_INTERVAL, check_offers));
+    live.limiter.publish_busiest_sites();
+    let publish = with_clone(&live, |live: Arc<LiveState>| async move {
+        live.limiter.publish_busiest_sites();
+    });
+    tasks.spawn_job(Job::every("gateway.busiest_sites", metrics::BUSIEST_SITES_INTERVAL, publish));
     Arc::new(TransportState { live, pollers: Arc::default() })
 }
 

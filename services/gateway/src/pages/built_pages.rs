@@ -35,7 +35,8 @@ pub(crate) async fn serve_demo_config(State(shared): State<Arc<PagesState>>) -> 
     let Some(demo) = &shared.settings.demo else { return page_not_found() };
     let mut site_key = demo.site_key.clone();
     if site_key.is_empty() {
-        match shared.deps.desk.list_site_configs().await.map(|sites| sites.into_iter().next()) {
+        let sites = shared.deps.desk.list_site_configs().await;
+        match sites.map(|sites| sites.into_iter().find(|site| !site.id.is_platform())) {
             Ok(Some(site)) => site_key.clone_from(&site.widget_key),
             Ok(None) => return page_not_found(),
             Err(error) => return HttpError::from(error).into_response(),

@@ -27,6 +27,7 @@ pub(crate) async fn serve_widget_document(
     }
 
     let site = shared.deps.desk.find_site_by_widget_key(&key).await?.ok_or_else(unknown_key)?;
+    shared.admit_site(&site)?;
     let page = CallingPage::from_headers(&headers).filter(|page| !page.is_served_by_gateway());
     if let Some(page) = &page {
         report_origin(&shared, &site.id, &page.origin);

@@ -32,6 +32,9 @@ pub fn summary_to_inbox_row(summary: &ConversationSummary) -> v1::CustomerInboxR
         customer_state: summary.phase.customer_state().to_proto().into(),
         head_seq: count.head_seq.get(),
         read_seq: count.read_seq.get(),
+        // Only a gateway knows whose inbox the row is for.
+        site_key: String::new(),
+        site_title: String::new(),
     }
 }
 

@@ -86,6 +86,12 @@ impl UnreadTally {
         true
     }
 
+    pub fn add_tally(&mut self, other: Self) {
+        for count in other.counts.into_values() {
+            self.update(count);
+        }
+    }
+
     pub fn total(&self) -> u32 {
         self.total
     }

@@ -78,8 +78,9 @@ uuid_ids! {
     PresenceGroupId = "presence group id";
 }
 
+/// An id after `or` is valid too, although it breaks the rules for those that people choose.
 macro_rules! slug_ids {
-    ($($(#[$doc:meta])* $name:ident = $what:literal;)*) => {$(
+    ($($(#[$doc:meta])* $name:ident = $what:literal $(or $reserved:ident)?;)*) => {$(
         $(#[$doc])*
         #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, JsonSchema)]
         #[serde(transparent)]
@@ -98,6 +99,7 @@ macro_rules! slug_ids {
             type Err = InvalidId;
             fn from_str(s: &str) -> Result<Self, InvalidId> {
                 match slug_problem(s) {
+                    $(Some(_) if s == $reserved => Ok(Self(Arc::from(s))),)?
                     Some(problem) => Err(InvalidId { id_kind: $what, problem }),
                     None => Ok(Self(Arc::from(s))),
                 }
@@ -127,7 +129,7 @@ macro_rules! slug_ids {
 
 slug_ids! {
     /// A site (brand, website), which is a tenant. 1–64 characters of `[a-z0-9-]`.
-    SiteId = "site";
+    SiteId = "site" or PLATFORM_SITE;
     /// A queue of a site. 1–64 characters of `[a-z0-9-]`.
     QueueId = "queue";
     /// Opening hours of a site. 1–64 characters of `[a-z0-9-]`.
@@ -146,6 +148,21 @@ slug_ids! {
     WebhookId = "webhook";
     /// A process of the cluster: its name and its incarnation. A restarted process has a new id.
     NodeId = "node";
+}
+
+/// No version has let anybody give this name to a site.
+const PLATFORM_SITE: &str = "_platform";
+
+impl SiteId {
+    /// The record with the operator's keys and the settings that apply to all sites. It is stored
+    /// like a site, but has no conversations and no staff.
+    pub fn platform() -> Self {
+        Self(PLATFORM_SITE.into())
+    }
+
+    pub fn is_platform(&self) -> bool {
+        self.as_str() == PLATFORM_SITE
+    }
 }
 
 pub fn slug_problem(s: &str) -> Option<&'static str> {

@@ -193,6 +193,11 @@ pub struct Principal {
 }
 
 impl Principal {
+    /// The platform's only accounts are those of the operator's keys.
+    pub fn is_operator(&self) -> bool {
+        self.site.is_platform() && self.role != UserRole::Visitor && self.is_bot
+    }
+
     /// The caller, as events name it.
     pub fn to_participant(&self) -> Participant {
         let kind = match self.role {

@@ -22,6 +22,9 @@ pub fn find_reason_of_rejection(message: &str) -> Option<&'static str> {
 }
 
 rejections! {
+    site_suspended {
+        SITE_SUSPENDED = "the operator has suspended this site";
+    }
     unseen_messages {
         UNSEEN_MESSAGE = "a message has arrived that you have not seen";
     }

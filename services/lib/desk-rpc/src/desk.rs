@@ -1,6 +1,6 @@
 //! The role `desk`: configuration, accounts, the audit log and the list of uploaded files.
 
-use frontdesk_rpc::role_calls;
+use frontdesk_rpc::{ApiError, role_calls};
 
 use crate::api_keys::{ApiKeyWithAccount, SentApiKey};
 use crate::checked_attachments::CheckedAttachment;
@@ -10,6 +10,7 @@ use crate::sign_in::{
     NewSignIn, PasswordSignIn, ProviderSignIn, SignInTimeAndAddress, TokenRevocations,
 };
 use frontdesk_conversation::automation::model_usage::ModelUsage;
+use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{
     AgentId, ArticleId, AttachmentId, ConversationId, Seq, SiteId, VisitorId,
 };
@@ -29,6 +30,7 @@ use frontdesk_desk_core::knowledge::article_matcher::{
 use frontdesk_desk_core::knowledge::articles::Article;
 use frontdesk_desk_core::knowledge::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_desk_core::knowledge::sorted_questions::AcceptedAnswer;
+use frontdesk_desk_core::sites::configuration::site_marks::SiteMark;
 use frontdesk_desk_core::sites::configuration::{
     AgentAccount, AttachmentRecord, AttachmentState, SiteConfig,
 };
@@ -38,6 +40,7 @@ use frontdesk_desk_core::team::push::{PushRecipients, PushSubscription};
 use frontdesk_presence_core::NodeRole;
 use frontdesk_proto::v1;
 use frontdesk_rpc::calls::{CallRoute, CallTarget};
+use frontdesk_runtime::changes::MAX_PRELOADED_SITES;
 use frontdesk_runtime::changes::{
     ChangeFeed, ChangeLogTail, ChangeVersion, ChangedSites, HasChangeFeed,
 };
@@ -93,6 +96,42 @@ fn saving_route() -> CallRoute {
     any_desk_route().with_deadline(SAVING_DEADLINE)
 }
 
+/// A site as the rows of a buyer's inbox name it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+pub struct BuyersSite {
+    pub key: String,
+    pub title: String,
+}
+
+/// The settings that apply to all sites. `None` until the operator's API has a key.
+pub async fn find_platform(desk: &dyn Desk) -> Result<Option<Arc<SiteConfig>>, ApiError> {
+    // A desk of version 0.1 would reject the id.
+    if !frontdesk_rpc::is_format_active(DataFormat::SECOND) {
+        return Ok(None);
+    }
+    desk.find_site_config(&SiteId::platform()).await
+}
+
+/// All sites of a small installation. Of a large one it returns the first sites, and those with one
+/// of the marks. So a list of one site always means that no other exists.
+pub async fn list_sites_including(
+    desk: &dyn Desk,
+    marks: Vec<SiteMark>,
+) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
+    let mut sites = desk.list_site_configs().await?;
+    // Until this format is active, every desk lists all sites.
+    if sites.len() < MAX_PRELOADED_SITES || !frontdesk_rpc::is_format_active(DataFormat::SECOND) {
+        return Ok(sites);
+    }
+
+    for marked in desk.list_marked_sites(marks).await? {
+        if sites.iter().all(|site| site.id != marked.id) {
+            sites.push(marked);
+        }
+    }
+    Ok(sites)
+}
+
 role_calls! {
     "frontdesk.internal.v1.Desk", ToDesk;
     pub trait Desk: HasChangeFeed {
@@ -101,7 +140,38 @@ role_calls! {
 
         async fn find_site_config(&site: SiteId) -> Option<Arc<SiteConfig>> => any_desk_route();
 
+        /// At most `MAX_PRELOADED_SITES`. See `list_sites_including`.
         async fn list_site_configs() -> Vec<Arc<SiteConfig>> => any_desk_route();
+
+        /// At most `MAX_PRELOADED_SITES` that have one of the marks.
+        async fn list_marked_sites(marks: Vec<SiteMark>) -> Vec<Arc<SiteConfig>> => any_desk_route();
+
+        async fn add_buyer_to_site(buyer: VisitorId, &site: SiteId) -> () => any_desk_route();
+
+        /// Also has suspended sites.
+        async fn list_sites_of_buyer(buyer: VisitorId) -> Vec<SiteId> => any_desk_route();
+
+        async fn list_open_sites_of_buyer(buyer: VisitorId) -> BTreeMap<SiteId, BuyersSite>
+            => any_desk_route();
+
+        /// `NotFound` unless the link is usable. A repeated call has the same `attempt`.
+        async fn use_sign_in_link(
+            token_hash: LinkTokenHash,
+            attempt: [u8; 32],
+            origin: SignInTimeAndAddress,
+        ) -> AgentAccount => any_desk_route();
+
+        /// The sites in which an enabled account has the same platform id as this one.
+        async fn list_linked_sites(&site: SiteId, account: AgentId) -> Vec<v1::OwnSite>
+            => any_desk_route();
+
+        /// Returns the account of the same person in `target`, and records its sign-in.
+        async fn switch_to_linked_site(
+            &site: SiteId,
+            account: AgentId,
+            &target: SiteId,
+            origin: SignInTimeAndAddress,
+        ) -> AgentAccount => any_desk_route();
 
         async fn read_last_inbox_change(&site: SiteId) -> v1::InboxPush => any_desk_route();
 
@@ -143,7 +213,8 @@ role_calls! {
         async fn delete_load_test_site(pass: LoadTestPass, origin: SignInTimeAndAddress) -> ()
             => any_desk_route().with_deadline(LOAD_TEST_SITE_DEADLINE);
 
-        /// For the holder of a `ChangeWatch`, so it is never cached. Leaves out deleted sites.
+        /// For the holder of a `ChangeWatch`, so it is never cached. Leaves out deleted sites. `All`
+        /// gets at most `MAX_PRELOADED_SITES`.
         async fn load_changed_sites(&changed: ChangedSites) -> Vec<Arc<SiteConfig>>
             => any_desk_route();
 

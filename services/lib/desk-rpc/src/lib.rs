@@ -11,6 +11,7 @@ pub mod api_keys;
 pub mod api_methods;
 pub mod app_pushes;
 pub mod assistant;
+pub mod buyer_inbox;
 pub mod channels;
 pub mod checked_attachments;
 pub mod checked_sessions;

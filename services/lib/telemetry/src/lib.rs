@@ -2,6 +2,7 @@
 //! through `tracing`, `metric_catalog`, `operations` and `traces`. This crate holds no state of any
 //! role.
 
+pub mod busiest_sites;
 mod log_limit;
 mod logs;
 mod message_step;

@@ -32,6 +32,7 @@ impl MetricsHandle {
     pub fn render_prometheus_text(&self) -> String {
         let mut page = self.0.render();
         crate::operations::append_operation_metrics(&mut page);
+        crate::busiest_sites::append_busiest_sites(&mut page);
         crate::process_metrics::append_process_metrics(&mut page);
         page
     }

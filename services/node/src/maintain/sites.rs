@@ -99,7 +99,10 @@ async fn list_sites(settings: &SettingsArgs, output: OutputFormat) -> Result<(),
     let mut rows: Vec<[String; 4]> = Vec::new();
     for stored in database.list_sites().await? {
         let site = stored.value;
-        rows.push([site.id.to_string(), "active".into(), site.widget_key, site.title]);
+        let state = if site.terms.is_suspended { "suspended" } else { "active" };
+        if !site.id.is_platform() {
+            rows.push([site.id.to_string(), state.into(), site.widget_key, site.title]);
+        }
     }
     for deletion in desk.list_unfinished_site_deletions().await? {
         rows.push([deletion.site.to_string(), "deleting".into(), String::new(), String::new()]);

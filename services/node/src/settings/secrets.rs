@@ -5,7 +5,8 @@ use clap::error::{ContextKind, ContextValue};
 use serde_json::Value;
 
 /// Keys with one of these endings are secrets and are never printed.
-const SECRET_ENDINGS: [&str; 5] = ["secret", "password", "token", "url", "secret_access_key"];
+const SECRET_ENDINGS: [&str; 6] =
+    ["secret", "password", "token", "url", "secret_access_key", "operator_key"];
 /// Names of groups and scopes may look like logins: `urn:group:staff@example.org`.
 const FREE_TEXT_KEYS: [&str; 3] = ["grants", "scopes", "label"];
 const HIDDEN: &str = "(hidden)";

@@ -8,7 +8,7 @@ use crate::inbox_watchers::InboxWatchers;
 use crate::load_turns::LoadTurns;
 use crate::metrics::SessionsMetrics;
 use crate::settings::SessionsSettings;
-use crate::site_rules::SiteRulesReader;
+use crate::site_rules::SiteRuleEngines;
 use frontdesk_bus::GatheringBus;
 use frontdesk_core::ids::NodeId;
 use frontdesk_runtime::clock::Clock;
@@ -36,7 +36,7 @@ pub(crate) struct ShardDeps {
     pub(crate) load_turns: Arc<LoadTurns>,
     pub(crate) metrics: SessionsMetrics,
     pub(crate) removed_gateways: watch::Receiver<RemovedGateways>,
-    pub(crate) site_rules: SiteRulesReader,
+    pub(crate) site_rules: SiteRuleEngines,
     /// The sweeps of all shards count their times from this one.
     pub(crate) sweep_origin: Instant,
 }

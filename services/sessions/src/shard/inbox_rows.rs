@@ -54,8 +54,7 @@ impl Shard {
 
     /// `visitor` may be the one who had the conversation before a sign-in, and then loses its row.
     pub(super) fn queue_inbox_row(&mut self, id: ConversationId, visitor: VisitorId) {
-        let gateways = self.deps.inbox_watchers.gateways_of(visitor);
-        if gateways.is_empty() {
+        if !self.deps.inbox_watchers.has_any() {
             return;
         }
         let Some(conversation) =
@@ -63,6 +62,11 @@ impl Shard {
         else {
             return;
         };
+
+        let gateways = self.deps.inbox_watchers.gateways_for_row(conversation.site(), visitor);
+        if gateways.is_empty() {
+            return;
+        }
 
         let is_listed = conversation.visitor_id() == visitor && !conversation.is_erased();
         let delivery = CustomerInboxDelivery {

@@ -9,7 +9,7 @@ use super::shard_state::Shard;
 use crate::actor_map::ActorState;
 use crate::mailboxes::MailboxRequest as _;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
-use crate::site_rules::SiteRulesReader;
+use crate::site_rules::SiteRuleEngines;
 use frontdesk_conversation::access::ReadAuthority;
 use frontdesk_conversation::content::payment_cards::MaskCardNumbers as _;
 use frontdesk_conversation::tickets::ConversationReference;
@@ -107,7 +107,7 @@ impl Shard {
     fn may_start_without_load(&self, id: ConversationId, request: &ShardRequest) -> bool {
         let ShardRequest::Command(pending_command) = request else { return false };
         matches!(pending_command.envelope.command, Command::Start(_))
-            && self.deps.site_rules.are_loaded()
+            && request.site().is_some_and(|site| self.deps.site_rules.are_loaded(site))
             && self.late_appends.is_empty()
             && !self.attached_gateways.contains_key(&id)
             && !self.unpublished_after.contains_key(&id)
@@ -128,10 +128,16 @@ impl Shard {
         }
     }
 
+    fn lacks_site_rules(&self, id: ConversationId, request: &ShardRequest) -> bool {
+        let conversation = self.actors.get(id).and_then(|active| active.conversation.as_ref());
+        let site = conversation.map(Conversation::site).or(request.site());
+        site.is_some_and(|site| !self.deps.site_rules.are_loaded(site))
+    }
+
     fn run_request(&mut self, id: ConversationId, request: ShardRequest, now: Timestamp) {
         if let ShardRequest::Command(pending_command) = &request
             && pending_command.envelope.command.needs_site_settings()
-            && !self.deps.site_rules.are_loaded()
+            && self.lacks_site_rules(id, &request)
         {
             return self.reject_request(request, ApiError::unavailable(NO_SETTINGS));
         }
@@ -160,7 +166,7 @@ impl Shard {
                 let result = apply_command(
                     active,
                     (&mut pending_command, trace),
-                    &mut self.deps.site_rules,
+                    &self.deps.site_rules,
                     (self.visitor_presence.find_start_of_absence(id), reachability),
                     now,
                     &mut self.spare_boxes,
@@ -235,10 +241,19 @@ impl Shard {
         let journal = self.deps.journal.clone();
         let site = waiting_requests.front().and_then(|request| request.site().cloned());
         self.sites_of_loads.extend(site.clone().map(|site| (id, site)));
-        let permits = self.deps.load_turns.permits_of_site(site);
+        let permits = self.deps.load_turns.permits_of_site(site.clone());
         let loading = load::load_conversation(journal, permits, id, unsettled_appends);
-        let rules_loaded = self.deps.site_rules.wait_for_first_load();
-        self.loads_in_flight.push(rules_loaded.then(|()| loading).boxed());
+        let site_rules = self.deps.site_rules.clone();
+        let with_rules = async move {
+            // Only the loaded conversation tells the site of a command that the system has sent.
+            let loaded = loading.await;
+            let state = loaded.result.as_ref().ok().and_then(|loaded| loaded.state.as_ref());
+            if let Some(site) = state.map(|state| state.site().clone()).or(site) {
+                site_rules.wait_for_first_load(&site).await;
+            }
+            loaded
+        };
+        self.loads_in_flight.push(with_rules.boxed());
         self.actors.begin_load(id, waiting_requests);
         self.deps.metrics.conversations_loaded.increment(1);
     }
@@ -276,7 +291,7 @@ fn is_durably_erased(active: &ActiveConversation) -> bool {
 fn apply_command(
     active: &mut ActiveConversation,
     (pending_command, trace): (&mut PendingCommand, Option<TraceContext>),
-    site_rules: &mut SiteRulesReader,
+    site_rules: &SiteRuleEngines,
     (visitor_left_at, reachability): (Option<Timestamp>, Reachability),
     now: Timestamp,
     spare_boxes: &mut UncommittedPool,
@@ -288,6 +303,7 @@ fn apply_command(
         (None, Origin::Client(principal)) => site_rules.engine_of_site(&principal.site),
         (None, Origin::System) => None,
     };
+    let rules = rules.as_deref();
     if rules.is_none_or(|rules| !rules.ticket_policy().keep_card_numbers) {
         envelope.mask_card_numbers();
     }

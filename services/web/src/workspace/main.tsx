@@ -19,11 +19,14 @@ import { StaffSession } from "./store/session/staff-session";
 import { StaffStore } from "./store/staff-store";
 
 /** A link's token is in the address's fragment, which browsers send to no server. */
-const LINK_PATTERN = /^#(link|setup)=([\w+/=-]+)/;
+const LINK_PATTERN = /^#(link|setup|platform)=([\w+/=-]+)/;
 
 const SignInForm = lazyComponent(() => import("./access/account/sign-in-form"));
-const PasswordLinkForm = lazyComponent(() => import("./access/account/password-link-form"));
-const SetupForm = lazyComponent(() => import("./settings/sites/start/setup-form"));
+const LINK_FORMS = {
+  link: lazyComponent(() => import("./access/account/password-link-form")),
+  platform: lazyComponent(() => import("./access/account/platform-link-form")),
+  setup: lazyComponent(() => import("./settings/sites/start/setup-form")),
+};
 
 const container = document.getElementById("workspace") as HTMLElement;
 const session = new StaffSession();
@@ -48,10 +51,10 @@ function showWorkspace(): void {
     );
 }
 
-function showLinkForm(isSetup: boolean, token: string): void {
-  const Form = isSetup ? SetupForm : PasswordLinkForm;
+function showLinkForm(kind: keyof typeof LINK_FORMS, token: string): void {
+  const Form = LINK_FORMS[kind];
   const onDone = () => {
-    navigate(isSetup ? "#/settings/start" : "#/inbox/mine", { replace: true });
+    navigate(kind === "setup" ? "#/settings/start" : "#/inbox/mine", { replace: true });
     showWorkspace();
   };
   render([<ReloadBanner />, <Form token={token} session={session} onDone={onDone} />], container);
@@ -77,5 +80,5 @@ addEventListener("beforeunload", (event) => {
 // A link that is pasted into this tab changes only the fragment.
 addEventListener("hashchange", () => LINK_PATTERN.test(location.hash) && location.reload());
 const [, kind, token] = LINK_PATTERN.exec(location.hash) ?? [];
-if (token) showLinkForm(kind === "setup", token);
+if (token) showLinkForm(kind as keyof typeof LINK_FORMS, token);
 else if (!handOverSignInOutcome()) showWorkspace();

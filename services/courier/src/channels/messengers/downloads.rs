@@ -13,7 +13,7 @@ use frontdesk_conversation::{
     Command, LateFile, MAX_TEXT_BYTES, MessageOmission, MessageOrigin, ReceivedMessage,
 };
 use frontdesk_core::ids::{ClientMsgId, VisitorId};
-use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::limits::Resource;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::channels::messengers::ChannelHistory;
@@ -94,9 +94,8 @@ impl Channel {
     ) -> Downloads {
         let site = &*self.site;
         let budgets = &*self.context.budgets;
-        let requester = Requester::of_email(site.id.clone())
-            .with_person(visitor.as_uuid())
-            .with_conversation(conversation);
+        let requester =
+            site.remote_requester().with_person(visitor.as_uuid()).with_conversation(conversation);
         let intake = FileIntake { site, conversation, need: FileNeed::Required };
         let mut downloads = Downloads::default();
         for (place, file) in files.iter().enumerate() {

@@ -27,7 +27,7 @@ impl Channel {
     }
 
     pub(super) fn customer_requester(&self, address: &str) -> Requester {
-        Requester::of_email(self.site.id.clone()).with_person(self.sender_id(address).as_uuid())
+        self.site.remote_requester().with_person(self.sender_id(address).as_uuid())
     }
 
     pub(super) async fn find_thread(&self, sender: &str) -> Result<Option<SenderThread>, ApiError> {

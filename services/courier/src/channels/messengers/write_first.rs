@@ -8,7 +8,7 @@ use super::store::SenderThread;
 use crate::shared::conversations::visitor_origin;
 use frontdesk_conversation::{Command, ConversationPhase, MessageSource, StaffOpening};
 use frontdesk_core::ids::{ConversationId, VisitorId};
-use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::limits::Resource;
 use frontdesk_core::{problem, rejection};
 use frontdesk_desk_core::channels::messengers::{
     CHANNEL_PATIENCE, comparable_address, parse_phone_number,
@@ -36,7 +36,7 @@ impl Channel {
 
         // A rejection costs too, because it tells something about the number.
         let author_id = opening.author.id;
-        let author = Requester::of_email(site.clone()).with_person(author_id);
+        let author = self.site.remote_requester().with_person(author_id);
         context.budgets.spend_budget(Resource::FirstMessages, &author, 1)?;
         if self.adapter.limits(&self.setup()).has_templates {
             self.mark_as_template(&mut opening).await?;

@@ -70,7 +70,7 @@ impl Subscriber for VoiceJob {
 }
 
 fn speaker_and_cost(batch: &EventBatch, file: &Attachment) -> (Requester, u64) {
-    let speaker = Requester::of_email(batch.site.id.clone()).with_person(batch.summary.visitor.id);
+    let speaker = batch.site.remote_requester().with_person(batch.summary.visitor.id);
     (speaker, file.size.max(MIN_COUNTED_BYTES).into())
 }
 

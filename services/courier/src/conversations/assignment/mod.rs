@@ -116,13 +116,17 @@ impl AssignmentRounds<'_> {
             return Ok(());
         };
         let Versioned { version, value: site } = site;
+        if site.terms.is_suspended {
+            return Ok(());
+        }
         let agents = presence.list_recent_agents(self.site).await?;
         let agents = agents.into_iter().map(|agent| (agent.id, agent)).collect();
         let now = clock.now();
         let reachability = clock.reachability_at(now);
         let team = InboxTeam { site, possible_assignees, agents, reachability, now };
 
-        let excess = self.assigner.take_excess(self.context.budgets.limits());
+        let excess =
+            self.assigner.take_excess(&site.terms.limits.apply_to(self.context.budgets.limits()));
         let reached_limits = BTreeSet::from_iter(excess.iter().map(|(_, limit)| *limit));
         let missed = excess.into_iter().map(|(id, _)| (id, Command::ResolveAsMissed));
         let timers = self.assigner.find_outdated_timers(site, *version);

@@ -42,6 +42,8 @@ pub(super) struct AppAlert {
 pub(super) struct AlertedReply {
     pub(super) conversation: ConversationId,
     key: Option<String>,
+    /// Only for the platform's app, which must connect to that site.
+    site_key: Option<String>,
     seq: Seq,
     /// Counts this conversation alone.
     pub(super) unread: u32,
@@ -53,23 +55,27 @@ impl AppAlert {
     }
 
     pub(super) fn of_reply(
+        owner_of_app: &SiteConfig,
         site: &SiteConfig,
         summary: &ConversationSummary,
         reply: &Event,
     ) -> Self {
+        let is_for_buyer = owner_of_app.id.is_platform();
         let mut alert = Self::without_text(site);
         alert.reply = Some(AlertedReply {
             conversation: summary.id,
             key: summary.key().map(String::from),
+            site_key: is_for_buyer.then(|| site.widget_key.clone()),
             seq: reply.seq,
             unread: summary.inbox_count().unread,
         });
 
         if let EventBody::Message { text, .. } = &reply.body
-            && !site.app_push.hides_text
+            && !owner_of_app.app_push.hides_text
         {
             alert.text = shorten(&markdown_to_text(text), MAX_BODY_BYTES);
-            if !reply.by.name.is_empty() {
+            // A buyer knows her sellers by their shops.
+            if !reply.by.name.is_empty() && !is_for_buyer {
                 alert.title = shorten(&reply.by.name, MAX_TITLE_BYTES);
             }
         }
@@ -104,6 +110,7 @@ impl AppPush {
             data.insert("conversationId", reply.conversation.to_string());
             data.insert("seq", reply.seq.get().to_string());
             data.extend(reply.key.clone().map(|key| ("conversationKey", key)));
+            data.extend(reply.site_key.clone().map(|key| ("siteKey", key)));
         }
         data
     }

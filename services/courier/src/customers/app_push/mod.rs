@@ -69,6 +69,13 @@ impl CourierJob for AppPushJob {
         vec![Arc::new(AppPushSubscriber::new(context, sender, sites, starts_at))]
     }
 
+    fn subscribers_of_platform(&self, platform: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        let Some(starts_at) = platform.app_push.connected_since() else { return Vec::new() };
+        let Self { context, sender, sites } = self.clone();
+        let subscriber = AppPushSubscriber::new(context, sender, sites, starts_at);
+        vec![Arc::new(subscriber.for_buyers_of(platform.clone()))]
+    }
+
     async fn run_for_site(&self, site: &SiteId) {
         let _ownership = self.sites.begin_ownership(site);
         std::future::pending::<()>().await;

@@ -1,4 +1,7 @@
 //! Follows a site's conversations, and brings the devices of their visitors up to date.
+//!
+//! A site's own app has one such subscriber. The platform's app has one in every site, which pushes to the
+//! devices that a buyer has registered with the platform, and counts her unread replies in all her sites.
 
 use super::message::{AppAlert, AppPush, FailureKind};
 use super::sender::AppPushSender;
@@ -8,11 +11,16 @@ use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
     WorkPlace,
 };
+use frontdesk_conversation::ConversationSummary;
 use frontdesk_conversation::access::SystemRight;
 use frontdesk_conversation_rpc::api::customer_inbox::load_customer_inbox;
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::visitor_ids::buyer_of_visitor;
 use frontdesk_desk_core::customers::app_push::{DeviceTokenHash, DueEvents, hash_device_token};
+use frontdesk_desk_core::sites::configuration::SiteConfig;
+use frontdesk_desk_rpc::buyer_inbox::load_buyer_inbox;
 use frontdesk_desk_store::desk::StoredDevice;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
@@ -44,17 +52,22 @@ pub(super) struct AppPushSubscriber {
     sender: Arc<AppPushSender>,
     sites: Arc<SitePushStates>,
     starts_at: Timestamp,
+    platform: Option<Arc<SiteConfig>>,
     deliveries: ExpiringCache<(ConversationId, DeviceTokenHash), DeviceDelivery>,
 }
 
 #[async_impl]
 impl Subscriber for AppPushSubscriber {
     fn profile(&self) -> SubscriberProfile {
+        let (name, runs_in) = match self.platform {
+            Some(_) => ("platform_app_push", WorkPlace::Platform),
+            None => ("app_push", WorkPlace::SiteOwner),
+        };
         SubscriberProfile {
-            name: "app_push".into(),
+            name: name.into(),
             kind: "app_push",
             pace: Pace::Prompt,
-            runs_in: WorkPlace::SiteOwner,
+            runs_in,
             start: SubscriberStart::At(self.starts_at),
             max_concurrency: MAX_CONCURRENT_CONVERSATIONS,
         }
@@ -74,12 +87,49 @@ impl AppPushSubscriber {
         starts_at: Timestamp,
     ) -> Self {
         let deliveries = ExpiringCache::new(MAX_REMEMBERED_DELIVERIES, DELIVERY_MEMORY);
-        Self { context, sender, sites, starts_at, deliveries }
+        Self { context, sender, sites, starts_at, platform: None, deliveries }
+    }
+
+    pub(super) fn for_buyers_of(self, platform: Arc<SiteConfig>) -> Self {
+        Self { platform: Some(platform), ..self }
+    }
+
+    /// The site or the platform that has the app, and with which the devices are registered.
+    fn owner_of_app<'a>(&'a self, batch: &'a EventBatch) -> &'a SiteConfig {
+        self.platform.as_ref().unwrap_or(&batch.site)
+    }
+
+    fn find_owner_of_devices(&self, summary: &ConversationSummary) -> Option<VisitorId> {
+        let visitor = VisitorId::from_uuid(summary.visitor.id);
+        if self.platform.is_some() {
+            buyer_of_visitor(&summary.site, visitor)
+        } else {
+            Some(visitor)
+        }
+    }
+
+    /// `None` if the conversation does not belong in the buyer's inbox.
+    async fn count_unread(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+    ) -> Result<Option<u32>, ApiError> {
+        let sessions = &*self.context.sessions;
+        if self.platform.is_none() {
+            let inbox = load_customer_inbox(sessions, site, visitor, None, 0).await?;
+            return Ok(Some(inbox.tally.total()));
+        }
+
+        let (inbox, sites) =
+            load_buyer_inbox((&*self.context.desk, sessions), visitor, None, 0).await?;
+        Ok(sites.contains_key(site).then_some(inbox.tally.total()))
     }
 
     async fn push_due_events(&self, batch: &EventBatch) -> Result<BatchOutcome, ApiError> {
-        let state = self.sites.state_of(&batch.site.id);
-        let visitor = VisitorId::from_uuid(batch.summary.visitor.id);
+        let state = self.sites.state_of(&self.owner_of_app(batch).id);
+        let Some(visitor) = self.find_owner_of_devices(&batch.summary) else {
+            return Ok(BatchOutcome::done(batch));
+        };
 
         // Any event asks, so the start of a chat pays for the query, and its messages do not.
         let known = state.known.lock().may_have_devices(visitor);
@@ -115,7 +165,8 @@ impl AppPushSubscriber {
         visitor: VisitorId,
     ) -> Result<Vec<StoredDevice>, ApiError> {
         let asked_at = Instant::now();
-        let devices = self.context.store.list_devices(&batch.site.id, &[visitor]).await?;
+        let devices =
+            self.context.store.list_devices(&self.owner_of_app(batch).id, &[visitor]).await?;
         state.known.lock().learn(visitor, !devices.is_empty(), asked_at);
         Ok(devices)
     }
@@ -131,12 +182,12 @@ impl AppPushSubscriber {
         let turn = state.turn_of(visitor);
         let _turn = turn.acquire().await;
         let mut devices = self.list_devices(batch, state, visitor).await?;
-        devices.retain(|stored| batch.site.app_push.reaches(stored.device.platform));
+        devices.retain(|stored| self.owner_of_app(batch).app_push.reaches(stored.device.platform));
         if devices.is_empty() {
             return Ok(None);
         }
 
-        let push = self.build_push(batch, visitor, events).await?;
+        let Some(push) = self.build_push(batch, visitor, events).await? else { return Ok(None) };
         let updates =
             devices.iter().map(|device| self.update_device(batch, state, visitor, device, &push));
         let retry_times: Result<Vec<_>, _> = join_all(updates).await.into_iter().collect();
@@ -148,7 +199,7 @@ impl AppPushSubscriber {
         batch: &EventBatch,
         visitor: VisitorId,
         events: &DueEvents<'_>,
-    ) -> Result<AppPush, ApiError> {
+    ) -> Result<Option<AppPush>, ApiError> {
         let sessions = &*self.context.sessions;
         let mut alert = None;
         if events.find_alert(&batch.summary, batch.now).is_some() {
@@ -156,15 +207,17 @@ impl AppPushSubscriber {
             let authority = SystemRight::Delivery.into();
             let summary = sessions.read_conversation_summary(batch.summary.id, authority).await?;
             // After a sign-in, the later replies are not for the anonymous visitor's devices.
-            if summary.visitor.id != visitor.as_uuid() {
+            if summary.visitor.id != batch.summary.visitor.id {
                 return Err(ApiError::unavailable("the conversation has a new visitor"));
             }
             let reply = events.find_alert(&summary, batch.now);
-            alert = reply.map(|reply| AppAlert::of_reply(&batch.site, &summary, reply));
+            alert = reply.map(|reply| {
+                AppAlert::of_reply(self.owner_of_app(batch), &batch.site, &summary, reply)
+            });
         }
 
-        let inbox = load_customer_inbox(sessions, &batch.site.id, visitor, None, 0).await?;
-        Ok(AppPush { badge: Some(inbox.tally.total()), alert })
+        let unread = self.count_unread(&batch.site.id, visitor).await?;
+        Ok(unread.map(|unread| AppPush { badge: Some(unread), alert }))
     }
 
     /// Returns the time of the next attempt, if the device needs one.
@@ -177,7 +230,8 @@ impl AppPushSubscriber {
         push: &AppPush,
     ) -> Result<Option<Timestamp>, ApiError> {
         let CourierContext { store, clock, .. } = &self.context;
-        let site = &batch.site.id;
+        let owner = self.owner_of_app(batch);
+        let site = &owner.id;
         let token_hash = hash_device_token(&stored.device.token);
         let key = (batch.summary.id, token_hash);
         let earlier = self.deliveries.get(&key).unwrap_or_default();
@@ -195,8 +249,7 @@ impl AppPushSubscriber {
         if !store.set_device_badge(site, visitor, token_hash, None).await? {
             return Ok(None);
         }
-        let result =
-            self.sender.send_push(&batch.site, &state.connections, &stored.device, &push).await;
+        let result = self.sender.send_push(owner, &state.connections, &stored.device, &push).await;
 
         let alerted_seq = push.alert.as_ref().map_or(earlier.alerted_seq, AppAlert::seq);
         let finished = DeviceDelivery { alerted_seq, ..DeviceDelivery::default() };

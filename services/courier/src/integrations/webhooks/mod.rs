@@ -1,7 +1,10 @@
-//! Webhooks: sends the events of conversations to the receivers that a site has configured.
+//! Webhooks: sends the events of conversations to the receivers that a site has configured, and
+//! to those of the platform, which get the events of all sites. A platform's webhook has its cursors in
+//! each site, so one seller's backlog holds up no other.
 
 mod before_send;
 mod mailchimp;
+mod receiver;
 mod subscriber;
 #[cfg(test)]
 mod tests;
@@ -16,6 +19,7 @@ use crate::shared::signed_requests::{DeliveryError, WebhookRequest, WebhookSende
 use crate::{CourierContext, CourierStartError};
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{ConversationId, SiteId, WebhookId};
+use frontdesk_core::problem::Problem;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::customers::customer_cards::CustomerCardIdentity;
 use frontdesk_desk_core::integrations::webhooks::{WebhookConfig, WebhookFormat};
@@ -27,29 +31,94 @@ use frontdesk_macros::async_impl;
 use frontdesk_proto::convert::{duration_to_proto, problem_to_cause};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
+use futures::{StreamExt as _, TryStreamExt as _, future, stream};
 use mailchimp::MailchimpAudience;
+use parking_lot::Mutex;
+use receiver::WebhookReceiver;
 use std::sync::Arc;
 use subscriber::{WebhookSubscriber, subscriber_name};
 use tokio::time::Instant;
 
+const SITES_RESUMED_AT_ONCE: usize = 4;
+
 pub(crate) struct WebhookService {
     context: CourierContext,
     pub(crate) sender: Arc<WebhookSender>,
+    /// Those of the platform's newest settings.
+    platform_receivers: Mutex<Vec<Arc<WebhookReceiver>>>,
 }
 
 impl WebhookService {
     pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
         let client = context.settings.build_outbound_client()?;
         let sender = WebhookSender::new(client, (*context.store).clone(), context.clock.clone());
-        Ok(Self { context: context.clone(), sender: Arc::new(sender) })
+        Ok(Self {
+            context: context.clone(),
+            sender: Arc::new(sender),
+            platform_receivers: Mutex::default(),
+        })
+    }
+
+    fn create_receivers(&self, owner: &SiteConfig) -> Vec<Arc<WebhookReceiver>> {
+        let webhooks = owner.webhooks.iter().filter(|webhook| webhook.format.gets_events());
+        let sender = &self.sender;
+        webhooks
+            .map(|one| WebhookReceiver::new(owner.id.clone(), one.clone(), sender.clone()).into())
+            .collect()
+    }
+
+    fn subscribe_receivers(&self, receivers: &[Arc<WebhookReceiver>]) -> Vec<Arc<dyn Subscriber>> {
+        let subscribe = |receiver: &Arc<WebhookReceiver>| {
+            let subscriber = WebhookSubscriber::new(receiver.clone(), self.context.clone())?;
+            Some(Arc::new(subscriber) as Arc<dyn Subscriber>)
+        };
+        receivers.iter().filter_map(subscribe).collect()
+    }
+
+    /// The sites in which a webhook may have failed cursors, the oldest failure first.
+    async fn list_failing_sites(
+        &self,
+        owner: &SiteId,
+        name: &str,
+    ) -> Result<Vec<SiteId>, ApiError> {
+        if !owner.is_platform() {
+            return Ok(vec![owner.clone()]);
+        }
+        Ok(self.context.store.list_sites_with_failures(name).await?)
+    }
+
+    async fn find_oldest_problem(
+        &self,
+        owner: &SiteId,
+        name: &str,
+    ) -> Result<Option<Problem>, ApiError> {
+        let sites = self.list_failing_sites(owner, name).await?;
+        let Some(site) = sites.first() else { return Ok(None) };
+        let failing = self.context.cursors.list_failing(site, name, 1).await?;
+        Ok(failing.first().and_then(|cursor| cursor.last_problem()))
+    }
+
+    /// Returns the number of conversations.
+    async fn resume_failed(
+        &self,
+        owner: &SiteId,
+        webhook: &WebhookId,
+        skip: SkipExtent,
+    ) -> Result<u64, ApiError> {
+        let name = &subscriber_name(owner, webhook);
+        let sites = self.list_failing_sites(owner, name).await?;
+        let resume =
+            |site: SiteId| async move { self.context.cursors.skip(&site, name, None, skip).await };
+        let counts = stream::iter(sites).map(resume).buffer_unordered(SITES_RESUMED_AT_ONCE);
+        counts.try_fold(0, |sum, count| future::ok(sum + count)).await
     }
 
     /// Judges by the cursors, so a delivery costs no report, and a success hides no stuck event.
     pub(crate) async fn report_webhook_health(&self, site: &SiteConfig) -> Result<(), ApiError> {
-        let CourierContext { cursors, store, clock, .. } = &self.context;
+        let CourierContext { store, clock, .. } = &self.context;
         for webhook in site.webhooks.iter().filter(|webhook| webhook.format.gets_events()) {
-            let failing = cursors.list_failing(&site.id, &subscriber_name(&webhook.id), 1).await?;
-            let failure = failing.first().and_then(|cursor| cursor.last_problem());
+            let name = subscriber_name(&site.id, &webhook.id);
+            let failure = self.find_oldest_problem(&site.id, &name).await?;
 
             let subject =
                 HealthSubject::of_site(&site.id, HealthKind::Webhook, webhook.id.as_str());
@@ -91,30 +160,34 @@ impl WebhookService {
     }
 
     async fn read_backlog(&self, site: &SiteId, name: &str) -> Result<WebhookBacklog, ApiError> {
-        let counts = self.context.cursors.count(site, name).await?;
-        let oldest = self.context.cursors.list_failing(site, name, 1).await?.into_iter().next();
+        let context = &self.context;
+        let counts = if site.is_platform() {
+            context.store.count_cursors_of_all_sites(name, context.clock.now()).await?
+        } else {
+            context.cursors.count(site, name).await?
+        };
         Ok(WebhookBacklog {
             pending: counts.pending,
             failing: counts.failing,
             stuck: counts.stuck,
             failing_since: counts.oldest_failure,
-            last_error: oldest.and_then(|cursor| cursor.last_problem()),
+            last_error: self.find_oldest_problem(site, name).await?,
         })
     }
 }
 
 impl CourierJob for WebhookService {
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
-        let subscribe = |webhook: &WebhookConfig| {
-            let subscriber =
-                WebhookSubscriber::new(webhook.clone(), self.context.clone(), self.sender.clone())?;
-            Some(Arc::new(subscriber) as Arc<dyn Subscriber>)
-        };
-        site.webhooks
-            .iter()
-            .filter(|hook| hook.format.gets_events())
-            .filter_map(subscribe)
-            .collect()
+        self.subscribe_receivers(&self.create_receivers(site))
+    }
+
+    fn subscribers_of_platform(&self, platform: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        let mut receivers = self.platform_receivers.lock();
+        let wanted = platform.webhooks.iter().filter(|webhook| webhook.format.gets_events());
+        if !receivers.iter().map(|receiver| &receiver.webhook).eq(wanted) {
+            *receivers = self.create_receivers(platform);
+        }
+        self.subscribe_receivers(&receivers)
     }
 }
 
@@ -127,7 +200,7 @@ impl Webhooks for WebhookService {
     ) -> Result<Vec<WebhookBacklog>, ApiError> {
         let mut backlogs = Vec::new();
         for webhook in &webhooks {
-            backlogs.push(self.read_backlog(site, &subscriber_name(webhook)).await?);
+            backlogs.push(self.read_backlog(site, &subscriber_name(site, webhook)).await?);
         }
         Ok(backlogs)
     }
@@ -143,7 +216,9 @@ impl Webhooks for WebhookService {
         let started_at = Instant::now();
         let result = match webhook.format {
             WebhookFormat::Events => {
-                sender.send(site, webhook, WebhookRequest::test(site, sender.now())).await
+                let receiver =
+                    WebhookReceiver::new(site.clone(), webhook.clone(), self.sender.clone());
+                receiver.send_by_themselves(vec![WebhookRequest::test(site, sender.now())]).await
             }
             WebhookFormat::Card | WebhookFormat::Shopify => {
                 let email = Some("nobody@example.com".into());
@@ -216,7 +291,7 @@ impl Webhooks for WebhookService {
     }
 
     async fn retry_webhook(&self, site: &SiteId, webhook: WebhookId) -> Result<u64, ApiError> {
-        self.context.cursors.retry_now(site, &subscriber_name(&webhook), None).await
+        self.resume_failed(site, &webhook, SkipExtent::NoEvent).await
     }
 
     async fn replay_webhook(
@@ -225,7 +300,11 @@ impl Webhooks for WebhookService {
         webhook: WebhookId,
         from: Timestamp,
     ) -> Result<(), ApiError> {
-        self.context.cursors.replay_from(site, &subscriber_name(&webhook), from).await
+        let name = subscriber_name(site, &webhook);
+        if site.is_platform() {
+            return self.context.cursors.replay_in_all_sites(&name, from).await;
+        }
+        self.context.cursors.replay_from(site, &name, from).await
     }
 
     async fn skip_webhook_events(
@@ -235,6 +314,6 @@ impl Webhooks for WebhookService {
         all_events: bool,
     ) -> Result<u64, ApiError> {
         let extent = if all_events { SkipExtent::AllEvents } else { SkipExtent::NextEvent };
-        self.context.cursors.skip(site, &subscriber_name(&webhook), None, extent).await
+        self.resume_failed(site, &webhook, extent).await
     }
 }

@@ -2,31 +2,31 @@
 //! has accepted the previous one.
 
 use super::mailchimp::MailchimpAudience;
+use super::receiver::WebhookReceiver;
 use super::unread_replies::{UnreadStep, find_unread_step};
 use crate::CourierContext;
 use crate::follow::{
     BatchOutcome, CallGroup, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
     SubscriberStart, WorkPlace,
 };
-use crate::shared::signed_requests::{DeliveryError, WebhookRequest, WebhookSender};
+use crate::shared::signed_requests::{DeliveryError, WebhookRequest};
 use frontdesk_conversation::automation::rules::QuestionKind;
 use frontdesk_conversation::{Event, EventBody};
 use frontdesk_conversation_proto::{event_to_proto, summary_to_conversation_state};
-use frontdesk_core::ids::{ConversationId, Seq, WebhookId};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId, WebhookId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::customers::records::{CustomerFacts, CustomerRecord};
 use frontdesk_desk_core::integrations::webhooks::{
-    FailurePacer, MAX_WEBHOOK_CONCURRENCY, WebhookConfig, WebhookFormat, next_webhook_attempt,
+    MAX_WEBHOOK_CONCURRENCY, WebhookFormat, next_webhook_attempt,
 };
 use frontdesk_desk_rpc::convert::customer::customer_record_to_proto;
 use frontdesk_macros::async_impl;
-use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{Notify, OnceCell};
-use tokio::time::{Instant, timeout};
+use tokio::sync::OnceCell;
+use tokio::time::Instant;
 
 /// After this time a call stores its cursor and gives way to other conversations. The next call
 /// also sees an erasure or a new secret.
@@ -39,8 +39,10 @@ const CUSTOMER_READ_INTERVAL: Duration = Duration::from_millis(100);
 /// The events of one call share one read of their customer.
 type CustomerOfCall = OnceCell<Option<CustomerRecord>>;
 
-pub(super) fn subscriber_name(webhook: &WebhookId) -> String {
-    format!("webhook:{webhook}")
+/// `owner` is the site or the platform that has the webhook in its settings.
+pub(super) fn subscriber_name(owner: &SiteId, webhook: &WebhookId) -> String {
+    let prefix = if owner.is_platform() { "platform_webhook" } else { "webhook" };
+    format!("{prefix}:{webhook}")
 }
 
 /// A rating through the link of a claimed address is hidden from the chat's visitor, not from the site.
@@ -51,36 +53,35 @@ fn as_ordinary_rating(batch: &EventBatch, event: &Event) -> Option<Event> {
     Some(Event { by: batch.summary.visitor.clone(), body, ..event.clone() })
 }
 
+#[derive(derive_more::Deref)]
 pub(super) struct WebhookSubscriber {
-    webhook: WebhookConfig,
+    #[deref(forward)]
+    receiver: Arc<WebhookReceiver>,
     context: CourierContext,
     starts_at: Timestamp,
-    sender: Arc<WebhookSender>,
-    pacer: Mutex<FailurePacer>,
-    receiver_recovered: Notify,
     customer_reads: CallGroup<CustomerFacts, Arc<BTreeMap<ConversationId, Option<CustomerRecord>>>>,
 }
 
 impl WebhookSubscriber {
     /// `None` until the webhook has a secret.
-    pub(super) fn new(
-        webhook: WebhookConfig,
-        context: CourierContext,
-        sender: Arc<WebhookSender>,
-    ) -> Option<Self> {
-        let starts_at = webhook.secrets.oldest_created_at()?;
-        let pacer = Mutex::default();
-        let receiver_recovered = Notify::new();
+    pub(super) fn new(receiver: Arc<WebhookReceiver>, context: CourierContext) -> Option<Self> {
+        let starts_at = receiver.webhook.secrets.oldest_created_at()?;
         let customer_reads = CallGroup::with_interval(CUSTOMER_READ_INTERVAL);
-        Some(Self {
-            webhook,
-            context,
-            starts_at,
-            sender,
-            pacer,
-            receiver_recovered,
-            customer_reads,
-        })
+        Some(Self { receiver, context, starts_at, customer_reads })
+    }
+
+    async fn deliver_in_one_batch(&self, batch: &EventBatch) -> BatchOutcome {
+        let requests = batch.events.iter().filter_map(|event| self.build_request(batch, event));
+        let requests = Vec::from_iter(requests);
+        if requests.is_empty() {
+            return BatchOutcome::done(batch);
+        }
+
+        if let Err(error) = self.describe_and_send(batch, requests, &CustomerOfCall::new()).await {
+            return self.handle_failure(batch, batch.cursor, error).await;
+        }
+        self.record_success();
+        BatchOutcome::done(batch)
     }
 
     /// `None` if the webhook does not get this event.
@@ -90,10 +91,11 @@ impl WebhookSubscriber {
         event: &Event,
         customer: &CustomerOfCall,
     ) -> Option<Result<(), DeliveryError>> {
-        let Self { context, sender, webhook, .. } = self;
+        let context = &self.context;
+        let WebhookReceiver { sender, webhook, .. } = &*self.receiver;
         if webhook.format != WebhookFormat::Mailchimp {
             let request = self.build_request(batch, event)?;
-            return Some(self.describe_and_send(batch, request, customer).await);
+            return Some(self.describe_and_send(batch, vec![request], customer).await);
         }
         if batch.summary.erased || !webhook.may_change_subscription(event) {
             return None;
@@ -111,7 +113,8 @@ impl WebhookSubscriber {
         let rating = as_ordinary_rating(batch, event);
         let event = rating.as_ref().unwrap_or(event);
         let named_by_rule = match &event.body {
-            EventBody::RuleFired(fired) => fired.webhook.as_deref(),
+            // A rule can name only the webhooks of its own site.
+            EventBody::RuleFired(fired) if !self.owner.is_platform() => fired.webhook.as_deref(),
             _ => None,
         };
         let request = WebhookRequest::of_event(&batch.site.id, event_to_proto(event));
@@ -124,19 +127,23 @@ impl WebhookSubscriber {
     async fn describe_and_send(
         &self,
         batch: &EventBatch,
-        mut request: WebhookRequest,
+        mut requests: Vec<WebhookRequest>,
         customer: &CustomerOfCall,
     ) -> Result<(), DeliveryError> {
         let mut conversation = summary_to_conversation_state(&batch.summary, Audience::Internal);
         // A plain message stores no summary.
         conversation.head_seq = conversation.head_seq.max(batch.last_seq().get());
         let customer = customer.get_or_try_init(|| self.find_customer(batch)).await?;
-        if let Some(mut customer) = customer.clone() {
+        let customer = customer.clone().map(|mut customer| {
             customer.note.clear();
-            request.payload.customer = Some(customer_record_to_proto(&customer));
+            customer_record_to_proto(&customer)
+        });
+
+        for request in &mut requests {
+            request.payload.customer.clone_from(&customer);
+            request.payload.conversation = Some(conversation.clone());
         }
-        request.payload.conversation = Some(conversation);
-        self.sender.send(&batch.site.id, &self.webhook, request).await
+        self.send_events(batch.summary.id, requests, batch.attempts > 0).await
     }
 
     async fn find_customer(
@@ -174,17 +181,13 @@ impl WebhookSubscriber {
 
         let request =
             WebhookRequest::of_unread_reply(&batch.site.id, event_to_proto(newest), count);
-        if let Err(error) = self.describe_and_send(batch, request, &CustomerOfCall::new()).await {
+        if let Err(error) =
+            self.describe_and_send(batch, vec![request], &CustomerOfCall::new()).await
+        {
             return self.handle_failure(batch, cursor, error).await;
         }
         self.record_success();
         BatchOutcome::done(batch)
-    }
-
-    fn record_success(&self) {
-        if self.pacer.lock().record_success() {
-            self.receiver_recovered.notify_waiters();
-        }
     }
 
     /// `cursor` is the event before the one that has failed.
@@ -200,10 +203,8 @@ impl WebhookSubscriber {
             _ => (0, now),
         };
 
-        let recovered = self.receiver_recovered.notified();
-        let pause = self.pacer.lock().record_failure(now);
-        // Until this call returns, no other conversation can take its place.
-        let _ = timeout(pause.to_duration(), recovered).await;
+        // Until this call returns, no other conversation of the site can take its place.
+        self.pause_after_failure().await;
         let error = error.into_problem();
         let next = match next_webhook_attempt(earlier_failures, failing_since, now, rand::random())
         {
@@ -218,7 +219,7 @@ impl WebhookSubscriber {
 impl Subscriber for WebhookSubscriber {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {
-            name: subscriber_name(&self.webhook.id),
+            name: subscriber_name(&self.owner, &self.webhook.id),
             kind: "webhook",
             pace: Pace::Prompt,
             runs_in: WorkPlace::ConversationOwner,
@@ -227,9 +228,18 @@ impl Subscriber for WebhookSubscriber {
         }
     }
 
+    /// The platform must learn what happens in a site that it has suspended, such as an erasure.
+    fn waits_during_suspension(&self) -> bool {
+        !self.owner.is_platform()
+    }
+
     async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
         if let Some(delay) = self.webhook.only_unread_after {
             return self.report_unread_replies(batch, delay).await;
+        }
+
+        if self.webhook.in_batches {
+            return self.deliver_in_one_batch(batch).await;
         }
 
         let turn_ends_at = Instant::now() + TURN_DURATION;

@@ -36,6 +36,8 @@ pub(crate) enum DeliveryError {
     ConversationUnavailable,
     #[error("cannot write to the database")]
     DatabaseUnavailable,
+    #[error("the batch was interrupted")]
+    BatchInterrupted,
     #[error("the action is paused, because its tool has changed or is gone")]
     PausedTool,
     #[error(transparent)]

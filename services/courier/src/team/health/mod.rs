@@ -10,6 +10,7 @@ use crate::follow::{CourierJob, FailureStreak};
 use crate::integrations::webhooks::WebhookService;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::sites::configuration::site_marks::SiteMark;
 use frontdesk_desk_core::sites::configuration::{AgentAccount, SiteConfig};
 use frontdesk_desk_core::team::health::HealthEntry;
 use frontdesk_desk_rpc::staff_pushes::{StaffAlert, StaffPushes};
@@ -24,6 +25,8 @@ use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 const HEALTH_PAGE: &str = "#/settings/health";
+/// A warning of an expiry begins days ahead, so it can wait for an hour.
+const ROUNDS_PER_EXPIRY_CHECK: u64 = 60;
 
 pub(crate) struct HealthMonitor {
     pub(crate) context: CourierContext,
@@ -49,20 +52,44 @@ impl HealthMonitor {
 
     async fn keep_checking(&self) {
         let mut failures = FailureStreak::default();
-        loop {
+        for round in 1..u64::MAX {
             // After a start or a jump of the clock, overdue work gets this pause to catch up.
             let judged_at = self.context.clock.now();
             tokio::time::sleep(self.check_interval().to_duration()).await;
-            match WorkCause::Periodic.apply_to(self.check_all_sites(judged_at)).await {
+            match WorkCause::Periodic.apply_to(self.check_all_sites(round, judged_at)).await {
                 Ok(()) => failures.reset(),
                 Err(error) => tokio::time::sleep(failures.record_failure("health", &error)).await,
             }
         }
     }
 
+    /// Leaves out the sellers' sites that have no trouble, because there may be thousands.
+    async fn list_watched_sites(&self, round: u64) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
+        let CourierContext { desk, store, .. } = &self.context;
+        let mut sites = desk.list_site_configs().await?;
+        sites.retain(|site| !site.belongs_to_seller());
+
+        let mut further = store.list_marked_site_ids(&SiteMark::Own).await?;
+        further.extend(store.list_sites_to_check().await?);
+        further.extend(
+            store.list_troubled_health().await?.into_iter().filter_map(|one| one.subject.site),
+        );
+        if round.is_multiple_of(ROUNDS_PER_EXPIRY_CHECK) {
+            further.extend(store.list_marked_site_ids(&SiteMark::Expiry).await?);
+        }
+
+        for site in &sites {
+            further.remove(&site.id);
+        }
+        for id in &further {
+            sites.extend(desk.find_site_config(id).await?);
+        }
+        Ok(sites)
+    }
+
     /// A failure in one site does not stop the others. Returns the first error.
-    async fn check_all_sites(&self, judged_at: Timestamp) -> Result<(), ApiError> {
-        let sites = self.context.desk.list_site_configs().await?;
+    async fn check_all_sites(&self, round: u64, judged_at: Timestamp) -> Result<(), ApiError> {
+        let sites = self.list_watched_sites(round).await?;
         let mut result = Ok(());
         for site in &sites {
             result = result.and(self.webhooks.report_webhook_health(site).await);
@@ -99,7 +126,7 @@ impl HealthMonitor {
         let sites: HashMap<_, _> = sites.iter().map(|site| (&site.id, site)).collect();
 
         let mut current = Vec::new();
-        for entry in store.list_health_of_all_sites().await? {
+        for entry in store.list_health_of_sites(sites.keys().copied()).await? {
             let is_in_use = entry.subject.site.as_ref().is_none_or(|id| {
                 sites.get(id).is_some_and(|site| site.has_health_subject(&entry.subject))
             });

@@ -14,7 +14,7 @@ use frontdesk_desk_core::access::identity::sign_in_settings::{
     ApiKeyId, ApiKeyRecord, ApiKeyScope, MAX_API_KEYS, SignInSettings,
 };
 use frontdesk_desk_core::sites::configuration::AgentAccount;
-use frontdesk_desk_rpc::api_keys::{API_KEY_PREFIX, encode_hex, hash_secret};
+use frontdesk_desk_rpc::api_keys::{API_KEY_PREFIX, OPERATOR_KEY_PREFIX, encode_hex, hash_secret};
 use frontdesk_desk_rpc::convert::{enums::scope_from_proto, enums::scope_to_proto};
 use frontdesk_presence_core::AgentProfile;
 use frontdesk_presence_core::limits::MAX_CAPACITY;
@@ -25,7 +25,7 @@ use serde_json::json;
 use std::collections::BTreeSet;
 
 /// No email reaches this domain (RFC 2606), so no OpenID provider verifies such an address.
-const BOT_EMAIL_DOMAIN: &str = "bots.invalid";
+pub(super) const BOT_EMAIL_DOMAIN: &str = "bots.invalid";
 const KEY_SECRET_BYTES: usize = 24;
 
 pub(crate) fn add_handlers(handlers: &mut FeatureHandlers<ApiKeys>) {
@@ -38,7 +38,12 @@ async fn create_api_key(
     call: CallTo<ApiKeys>,
     request: v1::CreateApiKeyRequest,
 ) -> Result<v1::CreateApiKeyResponse, DeskError> {
-    let scopes = parse_scopes(&request)?;
+    let is_for_operator = call.site().is_platform();
+    if is_for_operator && !request.scopes.is_empty() {
+        let reason = "must be empty, because an operator's key may do all that the operator may";
+        return Err(ApiError::invalid_field("scopes", reason).into());
+    }
+    let scopes = if is_for_operator { BTreeSet::new() } else { parse_scopes(&request)? };
     let expires_at =
         request.expires_at.as_ref().map(|at| timestamp_from_proto(at).unwrap_or_default());
     if expires_at.is_some_and(|at| at <= call.author.at) {
@@ -74,10 +79,12 @@ async fn create_api_key(
     });
 
     let key = key.await?;
-    Ok(v1::CreateApiKeyResponse {
-        api_key: format!("{API_KEY_PREFIX}{}_{}_{secret}", call.site(), key.id),
-        key: Some(api_key_to_proto(&key, &bot)),
-    })
+    let api_key = if is_for_operator {
+        format!("{OPERATOR_KEY_PREFIX}{secret}")
+    } else {
+        format!("{API_KEY_PREFIX}{}_{}_{secret}", call.site(), key.id)
+    };
+    Ok(v1::CreateApiKeyResponse { api_key, key: Some(api_key_to_proto(&key, &bot)) })
 }
 
 async fn list_api_keys(
@@ -165,7 +172,7 @@ async fn find_or_create_bot(
 }
 
 /// A repeated call gets the key of its first attempt.
-fn add_key(
+pub(super) fn add_key(
     settings: &mut SignInSettings,
     new_key: impl FnOnce(ApiKeyId) -> ApiKeyRecord,
 ) -> Result<ApiKeyRecord, DeskError> {

@@ -102,6 +102,12 @@ pub(crate) fn repeated_erasure_audit_entry(first: &AuditEntry, at: Timestamp) ->
     AuditEntry { subject: first.subject.clone(), ..entry }
 }
 
+/// For a change that follows from the settings of a process.
+pub(crate) fn settings_author(at: Timestamp) -> AuditAuthor {
+    let origin = SignInTimeAndAddress { at, client_address: String::new() };
+    author_without_account("settings", UserRole::Administrator, &origin)
+}
+
 pub(crate) fn repeated_removals_audit_entry(
     site: &SiteId,
     kinds: &[String],
@@ -119,12 +125,15 @@ pub(crate) enum SignInMethod {
     ApiKey(ApiKeyId),
     /// Through an identity provider, with the identity there.
     Provider(OidcIdentity),
+    /// With the operator's link, or by switching from such a sign-in.
+    Platform,
 }
 
 impl SignInMethod {
     fn audit_details(&self) -> Value {
         match self {
             Self::Password => json!({ "method": "password" }),
+            Self::Platform => json!({ "method": "platform" }),
             Self::ApiKey(id) => json!({ "method": "api_key", "key_id": id }),
             Self::Provider(OidcIdentity { issuer, subject }) => {
                 json!({ "method": PROVIDER_AUTHOR_NAME, "issuer": issuer, "subject": subject })

@@ -10,6 +10,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontdesk_core::ids::{AuditId, SiteId};
 use frontdesk_desk_core::sites::configuration::SiteConfig;
+use frontdesk_desk_core::sites::configuration::site_marks::SiteMark;
 use frontdesk_desk_store::desk::{ChangeAttempts, Row, Statement, as_json};
 use frontdesk_desk_store::erasure_log::ErasureLog;
 use frontdesk_desk_store::sql;
@@ -18,6 +19,7 @@ use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -25,6 +27,8 @@ const TOPICS: &[ChangeTopic] =
     &[ChangeTopic::Settings, ChangeTopic::Accounts, ChangeTopic::SignIns, ChangeTopic::Access];
 /// A slow log must not hold up the next change. The regular comparison writes the entry later.
 const WRITE_DEADLINE: Duration = Duration::from_secs(5);
+/// A crash can keep only changes from the log whose calls were still running.
+const RECENT_CHANGES: usize = 200;
 /// The job ends only if there is no log, and then has nothing to do.
 const IDLE_INTERVAL: Duration = Duration::from_secs(3_600);
 
@@ -34,6 +38,8 @@ pub(crate) struct RemovalLog {
     pub(super) kinds: Vec<&'static dyn AccessKind>,
     pub(crate) files: Option<ErasureLog>,
     pub(crate) schedule: Mutex<ComparisonSchedule>,
+    /// The number of a row in the change log. A failover may take it back, so it then starts anew.
+    compared_until: AtomicU64,
 }
 
 pub(super) fn recording_job(_: FeatureDeps, log: Arc<RemovalLog>) -> Job {
@@ -46,7 +52,8 @@ impl RemovalLog {
         kinds: Vec<&'static dyn AccessKind>,
         files: Option<ErasureLog>,
     ) -> Self {
-        Self { desk, kinds, files, schedule: Mutex::new(ComparisonSchedule::new()) }
+        let schedule = Mutex::new(ComparisonSchedule::new());
+        Self { desk, kinds, files, schedule, compared_until: AtomicU64::new(0) }
     }
 
     /// That comparison also tells Health if it fails.
@@ -67,7 +74,10 @@ impl RemovalLog {
     }
 
     async fn handle_changes(&self, changed: ChangedSites) {
-        let ChangedSites::Only(sites) = changed else { return self.request_comparison() };
+        let ChangedSites::Only(sites) = changed else {
+            self.compared_until.store(0, Ordering::Relaxed);
+            return self.request_comparison();
+        };
 
         for site in &sites {
             if self.record_removals(site).await.is_err() {
@@ -76,16 +86,34 @@ impl RemovalLog {
         }
     }
 
-    /// One site that fails does not stop the others. Returns the first error.
-    pub(crate) async fn record_removals_of_all_sites(&self) -> Result<(), DeskError> {
-        let select = sql!("SELECT id FROM sites");
-        let sites: Vec<SiteId> = self.desk.store.fetch_all(select, Row::read).await?;
+    /// Finds what `follow_changes` has missed, such as a change just before a crash. An idle site of
+    /// a seller is left out, because every change of access has a row in the change log. One site that
+    /// fails does not stop the others. Returns the first error.
+    pub(crate) async fn record_missed_removals(&self) -> Result<(), DeskError> {
+        let store = &self.desk.store;
+        let mut sites = store.list_marked_site_ids(&SiteMark::Own).await?;
+        // A row is written only for a difference, so a site without one was never compared.
+        let select = sql!(
+            "SELECT id FROM sites WHERE NOT EXISTS (SELECT 1 FROM known_access WHERE site = id)"
+        );
+        sites.extend(store.fetch_all(select, Row::read::<SiteId>).await?);
+
+        let compared_until = self.compared_until.load(Ordering::Relaxed);
+        let select = sql!(
+            "SELECT number, changed_site FROM change_log
+            WHERE number > $1 ORDER BY number DESC LIMIT {RECENT_CHANGES}",
+            compared_until
+        );
+        let changes: Vec<(u64, SiteId)> =
+            store.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await?;
+        let newest = changes.iter().map(|(number, _)| *number).max().unwrap_or(compared_until);
+        sites.extend(changes.into_iter().map(|(_, site)| site));
 
         let mut result = Ok(());
         for site in &sites {
             result = result.and(self.record_removals(site).await);
         }
-        result
+        result.inspect(|()| self.compared_until.store(newest, Ordering::Relaxed))
     }
 
     /// Fails only if the database does. A log that is away gets the entry later.

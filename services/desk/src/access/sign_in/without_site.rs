@@ -8,7 +8,6 @@ use crate::access::passwords::read_password_expiry;
 use crate::access::sign_in::throttle::{SignInThrottleKey, typed_account_name};
 use crate::shared::metrics::{self, SignInOutcome};
 use crate::shared::validate;
-use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::sites::configuration::AgentAccount;
 use frontdesk_desk_rpc::people::PasswordOutcome;
@@ -25,9 +24,9 @@ impl SignIns {
         &self,
         attempt: PasswordSignIn,
     ) -> Result<PasswordOutcome, ApiError> {
-        let sites = self.cached.list_site_titles().await?;
+        let sites = self.cached.list_first_site_ids().await?;
         if sites.len() <= 1 {
-            let site = sites.keys().next().map(ToString::to_string).unwrap_or_default();
+            let site = sites.first().map(ToString::to_string).unwrap_or_default();
             return self.check_password_and_sign_in(PasswordSignIn { site, ..attempt }).await;
         }
 
@@ -55,11 +54,14 @@ impl SignIns {
             .find_accounts_with_password(&attempt, candidates, &throttle_key, sites.len())
             .await?;
         if accounts.len() > 1 {
-            let title =
-                |site: &SiteId| sites.get(site).cloned().unwrap_or_else(|| site.to_string());
-            let choices =
-                accounts.iter().map(|(account, _)| (account.site.clone(), title(&account.site)));
-            return Ok(PasswordOutcome::SiteRequired(choices.collect()));
+            let mut choices = Vec::new();
+            for (account, _) in accounts {
+                let site = self.find_site_config(&account.site).await?;
+                let title =
+                    site.map_or_else(|| account.site.to_string(), |site| site.title.clone());
+                choices.push((account.site, title));
+            }
+            return Ok(PasswordOutcome::SiteRequired(choices.into_iter().collect()));
         }
         let Some((account, expires_at)) = accounts.pop() else {
             metrics::count_sign_in(SignInOutcome::Rejected);

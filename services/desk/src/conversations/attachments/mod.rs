@@ -28,7 +28,9 @@ use store::AttachmentListQuery;
 
 pub(crate) const FEATURE: Feature = Feature {
     tables: FeatureTables {
-        schema: Some(schema!("attachments", "2-add-verdict.sql" => DataFormat::FIRST)),
+        schema: Some(
+            schema!("attachments", "2-add-verdict.sql" => DataFormat::FIRST, "3-index-by-site.sql" => DataFormat::FIRST),
+        ),
         personal_data: PERSONAL_DATA,
     },
     handlers: &[],

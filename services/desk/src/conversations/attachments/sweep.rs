@@ -12,6 +12,8 @@ use frontdesk_desk_core::sites::configuration::{
 };
 use frontdesk_desk_store::attachments::{AttachmentStore, measure_file_operation};
 use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_desk_store::desk::Row;
+use frontdesk_desk_store::sql;
 use frontdesk_runtime::Job;
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
@@ -50,14 +52,21 @@ impl AttachmentSweep {
         }
     }
 
-    /// Sweeps every site, also after a failure. Returns the first error.
+    /// Sweeps every site that has such files, also after a failure. Returns the first error.
     async fn sweep_all_sites(&self) -> Result<(), DeskStoreError> {
         let now = self.clock.now().as_millis();
         let cutoff = now.saturating_sub(UNSENT_ATTACHMENT_LIFETIME.get());
+        let cutoff = Timestamp::from_millis(cutoff);
+        let select = sql!(
+            "SELECT DISTINCT site FROM attachments /*sqlite INDEXED BY unsent_attachments*/
+            WHERE state <> 'sent' AND created_at <= $1",
+            cutoff
+        );
+        let sites: Vec<SiteId> = self.desk.store.fetch_all(select, Row::read).await?;
+
         let mut result = Ok(());
-        for site in self.desk.store.list_sites().await? {
-            let swept = self.sweep_site(&site.value.id, Timestamp::from_millis(cutoff)).await;
-            result = result.and(swept);
+        for site in &sites {
+            result = result.and(self.sweep_site(site, cutoff).await);
         }
         result
     }

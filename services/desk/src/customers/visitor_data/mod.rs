@@ -17,6 +17,7 @@
 
 mod address_lookup;
 mod api;
+mod buyers;
 mod deletion;
 mod erasure;
 mod journal_failover;
@@ -28,6 +29,7 @@ mod quotations;
 mod recovery;
 mod removal;
 mod retention;
+mod retention_turns;
 mod selection;
 mod service;
 mod summaries;
@@ -54,7 +56,7 @@ use std::sync::Arc;
 
 pub(crate) const FEATURE: Feature<VisitorDataService> = Feature {
     tables: FeatureTables { schema: Some(schema!("visitor_data")), personal_data: PERSONAL_DATA },
-    handlers: &[api::add_handlers],
+    handlers: &[api::add_handlers, buyers::add_handlers],
     jobs: &[
         retention::retention_job,
         recovery::pending_erasures_job,

@@ -80,7 +80,7 @@ impl VisitorDataService {
 
     async fn compare_and_report(&self, log: &ErasureLog) {
         let compared = self.compare_with_log(log).await;
-        let recorded = self.removals.record_removals_of_all_sites().await;
+        let recorded = self.removals.record_missed_removals().await;
         let subject = HealthSubject {
             name: "erasure_log".into(),
             ..HealthSubject::of_server(HealthKind::Retention)

@@ -17,6 +17,7 @@ use frontdesk_runtime::Job;
 use rand::RngExt as _;
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -81,9 +82,12 @@ impl VisitorDataService {
     /// sites. Returns the first error.
     pub(super) async fn erase_expired_data(&self, deadline: Instant) -> Result<(), ApiError> {
         let now = self.clock.now();
-        let sites = self.desk.store.list_site_versions().await?;
+        let check = now.as_millis() / Millis::from(self.retention_interval).get().max(1);
+        let previous = self.last_retention_check.swap(check, Ordering::Relaxed);
+        let first = if previous == 0 { check } else { check.min(previous + 1) };
+        let sites = self.desk.store.list_sites_for_retention(first..=check).await?;
         let step = RetentionStep::EraseRowsOfFeatures;
-        let mut checks = VecDeque::from_iter(sites.into_iter().map(|(site, _)| SiteCheck {
+        let mut checks = VecDeque::from_iter(sites.into_iter().map(|site| SiteCheck {
             site,
             step,
             first_error: None,

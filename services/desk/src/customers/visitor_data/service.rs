@@ -15,6 +15,7 @@ use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::clock::Clock;
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -26,6 +27,8 @@ pub struct VisitorDataService {
     pub(super) clock: Arc<dyn Clock>,
     pub(crate) removals: Arc<RemovalLog>,
     pub(super) retention_interval: Duration,
+    /// Counts intervals since 1970. 0 before the first check.
+    pub(super) last_retention_check: AtomicU64,
     /// The courier needs this service, so it is connected later.
     pub(crate) search: OnceLock<Arc<dyn Search>>,
 }
@@ -43,7 +46,17 @@ impl VisitorDataService {
     ) -> Self {
         let catalog = PersonalDataCatalog::new((*desk.store).clone(), tables);
         let search = OnceLock::new();
-        Self { desk, sessions, files, catalog, clock, removals, retention_interval, search }
+        Self {
+            desk,
+            sessions,
+            files,
+            catalog,
+            clock,
+            removals,
+            retention_interval,
+            last_retention_check: AtomicU64::new(0),
+            search,
+        }
     }
 
     /// The start time of the server, like `LogPage::database_run`, so a failover changes it. `None`

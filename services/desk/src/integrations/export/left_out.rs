@@ -35,6 +35,7 @@ const LEFT_OUT: &[(&str, &str)] = &[
         "report_shares report_sums rule_counts model_calls tag_renames",
     ),
     ("The audit log, and earlier versions of the settings", "audit config_versions"),
+    ("The links of accounts and buyers to the platform", "platform_accounts buyer_sites"),
     ("Import jobs and their reports", "import_jobs import_report_lines"),
     (
         "Passwords, two-factor authentication, links to single sign-on, API keys and other secrets",
@@ -61,7 +62,8 @@ mod tests {
         deleted_sites encryption_key_holders encryption_keys feature_revisions health_entries
         imported_conversations inbox inbox_clocks known_access logged_erasures member_keys
         password_links pending_removals queued_tasks request_ids resolved_by_term room_revisions
-        seen_origins setup sign_ins stale_report_periods withdrawn_articles";
+        seen_origins setup sign_in_links sign_ins site_marks stale_report_periods
+        withdrawn_articles";
 
     #[tokio::test]
     async fn every_table_is_exported_or_named_as_left_out() {

@@ -16,6 +16,7 @@ mod store;
 mod store_tests;
 #[cfg(test)]
 mod tests;
+mod usage;
 
 pub use service::StatisticsService;
 
@@ -66,4 +67,5 @@ fn add_handlers(handlers: &mut FeatureHandlers<StatisticsService>) {
     handlers.add(counted_conversations::list_counted_conversations);
     handlers.add(replay::replay_chats);
     handlers.add(staffing::plan_staffing);
+    handlers.add(usage::list_usage);
 }

@@ -12,17 +12,17 @@ use std::sync::Arc;
 
 /// At about 500 bytes each, 5 MB.
 const MAX_CACHED: u64 = 10_000;
+const FIRST_SITE_COUNT: u32 = 8;
 
 type FoundSite = Option<Arc<SiteConfig>>;
 type FoundAccount = Option<Arc<AgentAccount>>;
-type SiteTitles = Arc<BTreeMap<SiteId, String>>;
 type RevocationsByAccount = Arc<BTreeMap<AgentId, TokenRevocations>>;
 
 pub(crate) struct CachedReads {
     store: DeskStore,
     sites_by_id: ChangeCache<SiteId, FoundSite>,
     sites_by_widget_key: ChangeCache<String, FoundSite>,
-    site_titles: ChangeCache<(), SiteTitles>,
+    first_sites: ChangeCache<(), Arc<[SiteId]>>,
     accounts: ChangeCache<(SiteId, AgentId), FoundAccount>,
     token_revocations: ChangeCache<SiteId, RevocationsByAccount>,
 }
@@ -33,7 +33,7 @@ impl CachedReads {
         Self {
             sites_by_id: ChangeCache::new(feed, &[Settings], MAX_CACHED),
             sites_by_widget_key: ChangeCache::new(feed, &[Settings], MAX_CACHED),
-            site_titles: ChangeCache::new(feed, &[Settings], MAX_CACHED),
+            first_sites: ChangeCache::new(feed, &[Settings], MAX_CACHED),
             accounts: ChangeCache::new(feed, &[Accounts, SignIns], MAX_CACHED),
             token_revocations: ChangeCache::new(feed, &[Accounts, SignIns], MAX_CACHED),
             store,
@@ -53,12 +53,13 @@ impl CachedReads {
         self.sites_by_widget_key.get_or_load(key.to_owned(), site_of, load).await
     }
 
-    pub(crate) async fn list_site_titles(&self) -> Result<SiteTitles, DeskError> {
+    /// Tells an installation with one site, or with a few, from a larger one.
+    pub(crate) async fn list_first_site_ids(&self) -> Result<Arc<[SiteId]>, DeskError> {
         let load = async {
-            let sites = self.store.list_sites().await?.into_iter();
-            Ok(Arc::new(sites.map(|site| (site.value.id, site.value.title)).collect()))
+            let sites = self.store.list_page_of_sites(None, FIRST_SITE_COUNT).await?.sites;
+            Ok(sites.into_iter().map(|site| site.id).collect())
         };
-        self.site_titles.get_or_load((), |_| None, load).await
+        self.first_sites.get_or_load((), |_| None, load).await
     }
 
     pub(crate) async fn find_account(

@@ -12,6 +12,7 @@ use crate::conversations::virus_scanner::{ClamdAddress, VirusScanner};
 use crate::shared::error::DeskError;
 use crate::shared::store::DeskStore;
 use cached_reads::CachedReads;
+use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_desk_core::sites::configuration::{AgentAccount, SiteConfig};
 use frontdesk_desk_store::desk::DeskDatabase;
@@ -61,7 +62,12 @@ impl SiteRecords {
     }
 
     pub(crate) async fn list_site_configs(&self) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
-        let stored = self.store.list_sites().await?;
+        // Version 0.1 takes this list for complete, however long it is.
+        let stored = if frontdesk_rpc::is_format_active(DataFormat::SECOND) {
+            self.store.list_first_sites().await?
+        } else {
+            self.store.list_sites().await?
+        };
         Ok(stored.into_iter().map(|site| Arc::new(site.value)).collect())
     }
 

@@ -72,6 +72,8 @@ impl SiteDocuments {
         author: Option<AuditAuthor>,
         mailbox: Option<(&EmailAddress, MailboxServers)>,
     ) -> Result<ApplySiteConfigResult, DeskError> {
+        // The other sites that have an address of the document. Only its plan tells which those are.
+        let mut claimants = Vec::new();
         let mut attempts = ChangeAttempts::default();
         while attempts.wait_for_next().await {
             let current = Arc::new(self.load_current_config(site, None).await?);
@@ -83,7 +85,8 @@ impl SiteDocuments {
             let mut result = ApplySiteConfigResult { version, ..ApplySiteConfigResult::default() };
             let text = text.to_owned();
             let base = current.clone();
-            let mut taken_addresses = self.load_taken_email_addresses(site).await?;
+            let mut taken_addresses =
+                self.load_taken_email_addresses(&current.site.value, &claimants).await?;
             if let Some((address, servers)) = mailbox {
                 taken_addresses.set_servers(address, servers);
             }
@@ -95,6 +98,12 @@ impl SiteDocuments {
                 Ok(plan) => plan?,
                 Err(problems) => return Ok(ApplySiteConfigResult { problems, ..result }),
             };
+
+            let found = self.find_sites_with_addresses_of(&plan.site).await?;
+            if found.iter().any(|one| !claimants.contains(one)) {
+                claimants = found;
+                continue;
+            }
 
             frontdesk_rpc::check_format_is_active(plan.site.needed_format())?;
             result.kept_parts.clone_from(&plan.kept_parts);
@@ -133,7 +142,7 @@ impl SiteDocuments {
     ) -> Result<Result<SiteConfig, Vec<SiteConfigProblem>>, DeskError> {
         let current = self.load_current_config(site, None).await?;
         let text = text.to_owned();
-        let taken = self.load_taken_email_addresses(site).await?;
+        let taken = self.load_taken_email_addresses(&current.site.value, &[]).await?;
         // A trial shows a draft of the settings pages, in which nothing is absent by chance.
         let options = ApplyOptions { source: DocumentSource::Edited, ..options };
         let check = move || {
@@ -146,14 +155,15 @@ impl SiteDocuments {
     /// new email to it, and the next change of either site reports the conflict.
     async fn load_taken_email_addresses(
         &self,
-        site: &SiteId,
+        site: &SiteConfig,
+        claimants: &[SiteConfig],
     ) -> Result<TakenEmailAddresses, DeskError> {
-        let sites = self.store.list_sites().await?;
-        Ok(TakenEmailAddresses::of_other_sites(
-            site,
-            sites.iter().map(|stored| &stored.value),
-            &self.domain_grants,
-        ))
+        // These show whether the site is alone.
+        let mut first_sites = self.store.list_page_of_sites(None, 2).await?.sites;
+        first_sites.retain(|other| other.id != site.id);
+
+        let sites = first_sites.iter().chain(claimants).chain([site]);
+        Ok(TakenEmailAddresses::of_other_sites(&site.id, sites, &self.domain_grants))
     }
 
     /// Returns `None` if another change came first.

@@ -1,7 +1,7 @@
 //! Completes a document with the parts of the configuration in force that it leaves out. This is
 //! why applying deletes nothing without `prune`.
 
-use crate::sites::configuration::documents::document_base::DocumentBase;
+use crate::sites::configuration::documents::document_base::{DocumentBase, SETTINGS_OF_PLATFORM};
 use crate::sites::configuration::documents::document_tree::{
     DocumentNode, DocumentTree, item_kind_and_key, scalar_text, text_read_as_comment,
     without_position,
@@ -27,6 +27,10 @@ pub(super) fn complete_document(
     });
     add_if_absent(given, "title", DocumentTree::Scalar(base.site.title.as_str().into()));
 
+    if base.site.id.is_platform() {
+        keep_fixed_parts_of_platform(given, base.exported);
+    }
+
     let mut kept_parts = Vec::new();
     if !base.prune
         && let Ok(DocumentTree::Map(current)) = serde_json::from_str(base.exported)
@@ -49,6 +53,16 @@ fn add_if_absent(given: &mut Sections, name: &str, section: DocumentTree) -> boo
         given.push((name.to_owned(), without_position(section)));
     }
     is_absent
+}
+
+/// The platform cannot change these, so even `prune` must leave them as they are.
+fn keep_fixed_parts_of_platform(given: &mut Sections, exported: &str) {
+    let Ok(DocumentTree::Map(current)) = serde_json::from_str(exported) else { return };
+    for (name, section) in current {
+        if name != "agents" && !SETTINGS_OF_PLATFORM.contains(&name.as_str()) {
+            add_if_absent(given, &name, section.value);
+        }
+    }
 }
 
 /// Accounts need no merge, because they always stay.

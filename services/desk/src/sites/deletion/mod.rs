@@ -55,7 +55,9 @@ impl SiteRecords {
         site: &SiteId,
         operator: AuditAuthor,
     ) -> Result<(), DeskError> {
-        self.store.find_site(site).await?.ok_or(DeskError::NotFound("site"))?;
+        if site.is_platform() || self.store.find_site(site).await?.is_none() {
+            return Err(DeskError::NotFound("site"));
+        }
         let due_at = operator.at + FIRST_PASS_DELAY;
         let entry = site_change_audit_entry(site, AuditAction::DELETE_SITE, operator, &json!({}));
 

@@ -1,6 +1,6 @@
 //! Creates a site for the operator, at any time.
 
-use super::{SiteSetup, new_administrator};
+use super::{DEFAULT_ADMINISTRATOR_NAME, NewSite, SiteSetup, new_administrator};
 use crate::access::passwords::Password;
 use crate::shared::error::DeskError;
 use crate::shared::validate;
@@ -21,24 +21,26 @@ impl SiteSetup {
     ) -> Result<(SiteConfig, Password), DeskError> {
         let site = self.choose_unused_id(name).await?;
         let id = AgentId::from_uuid(uuid::Uuid::now_v7());
-        let administrator = new_administrator(id, site.clone(), admin_email, "Administrator")?;
+        let administrator =
+            new_administrator(id, site.clone(), admin_email, DEFAULT_ADMINISTRATOR_NAME)?;
         let document = json!({ "title": validate::normalize_name(title)? }).to_string();
         let password = Password::temporary(operator.at);
 
         // The first site of an installation ends the setup link.
         let mark = sql!(
             "INSERT INTO setup SELECT TRUE, $1::text, $2::uuid
-            WHERE NOT EXISTS (SELECT 1 FROM sites WHERE id <> $1) ON CONFLICT DO NOTHING",
+            WHERE NOT EXISTS (SELECT 1 FROM sites WHERE id NOT IN ($1, $3)) ON CONFLICT DO NOTHING",
             site,
-            id
+            id,
+            SiteId::platform()
         );
-        let created =
-            self.store_new_site(&document, administrator, &password, operator, mark).await?;
+        let site = NewSite::with_password(&document, administrator, &password, mark);
+        let created = self.store_new_site(site, operator).await?;
         Ok((created, password))
     }
 
     /// Tokens, links and the audit log name a deleted site's id, so its successor gets a number.
-    async fn choose_unused_id(&self, name: &SiteId) -> Result<SiteId, DeskError> {
+    pub(super) async fn choose_unused_id(&self, name: &SiteId) -> Result<SiteId, DeskError> {
         let mut id = name.clone();
         let mut number = 1_u32;
         while self.store.is_site_deleted(&id).await? {

@@ -4,12 +4,16 @@
 pub(crate) mod dev_site;
 mod further_sites;
 mod load_test_site;
+mod seller_sites;
 #[cfg(test)]
 mod tests;
+
+pub(crate) use seller_sites::SellerSite;
 
 use crate::access::account_store::add_accounts_statement;
 use crate::access::accounts::Accounts;
 use crate::access::audit;
+use crate::access::audit_store::add_audit_entry_statement;
 use crate::access::passwords::{Password, PasswordChecker};
 use crate::settings::SetupSettings;
 use crate::shared::error::DeskError;
@@ -17,12 +21,14 @@ use crate::shared::feature::Feature;
 use crate::shared::readable_slug::make_readable_slug;
 use crate::shared::site_records::{SiteRecords, site_change_audit_entry};
 use crate::shared::validate;
-use crate::sites::configuration::new_site::plan_new_site;
+use crate::sites::configuration::SiteDocuments;
+use crate::sites::configuration::new_site::new_site_config;
 use derive_more::Deref;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::limits::is_load_test_site;
 use frontdesk_core::principal::UserRole;
 use frontdesk_desk_core::access::audit::{AuditAction, AuditAuthor};
+use frontdesk_desk_core::sites::configuration::operator_terms::OperatorTerms;
 use frontdesk_desk_core::sites::configuration::{AgentAccount, SiteConfig};
 use frontdesk_desk_rpc::api_keys::hash_secret;
 use frontdesk_desk_rpc::sign_in::SignInTimeAndAddress;
@@ -47,6 +53,37 @@ const MIN_TOKEN_CHARS: usize = 24;
 const MAX_SITE_ID_CHARS: usize = 40;
 const DEFAULT_SITE_ID: &str = "main";
 const ADMINISTRATOR_CAPACITY: u32 = 4;
+const DEFAULT_ADMINISTRATOR_NAME: &str = "Administrator";
+
+struct NewSite<'a> {
+    document: String,
+    /// Replaces that of the document.
+    title: Option<String>,
+    terms: OperatorTerms,
+    administrator: AgentAccount,
+    password: Option<&'a Password>,
+    /// They run in the transaction that stores the site.
+    further_changes: Vec<Statement>,
+}
+
+impl<'a> NewSite<'a> {
+    /// `mark` records the setup.
+    fn with_password(
+        document: &str,
+        administrator: AgentAccount,
+        password: &'a Password,
+        mark: Statement,
+    ) -> Self {
+        Self {
+            document: document.to_owned(),
+            title: None,
+            terms: OperatorTerms::default(),
+            administrator,
+            password: Some(password),
+            further_changes: vec![mark.or_taken("link")],
+        }
+    }
+}
 
 /// Creates sites.
 #[derive(Deref)]
@@ -54,6 +91,7 @@ pub struct SiteSetup {
     #[deref(forward)]
     desk: Arc<SiteRecords>,
     password_checker: Arc<PasswordChecker>,
+    documents: Arc<SiteDocuments>,
     accounts: Arc<Accounts>,
     settings: SetupSettings,
 }
@@ -62,10 +100,11 @@ impl SiteSetup {
     pub(crate) fn new(
         desk: Arc<SiteRecords>,
         password_checker: Arc<PasswordChecker>,
+        documents: Arc<SiteDocuments>,
         accounts: Arc<Accounts>,
         settings: SetupSettings,
     ) -> Self {
-        Self { desk, password_checker, accounts, settings }
+        Self { desk, password_checker, documents, accounts, settings }
     }
 
     pub async fn is_set_up(&self) -> Result<bool, DeskError> {
@@ -114,7 +153,7 @@ impl SiteSetup {
 
         let site = settings.site.clone().map_or_else(|| DEFAULT_SITE_ID.parse(), Ok)?;
         let id = AgentId::from_uuid(uuid::Uuid::now_v7());
-        let administrator = new_administrator(id, site, email, "Administrator")?;
+        let administrator = new_administrator(id, site, email, DEFAULT_ADMINISTRATOR_NAME)?;
         self.create_first_site(
             document.as_deref().unwrap_or("{}"),
             administrator,
@@ -167,41 +206,51 @@ impl SiteSetup {
         let password = validate::check_new_password(password, &administrator.email).await?;
         let mark =
             sql!("INSERT INTO setup VALUES (TRUE, $1, $2)", administrator.site, administrator.id);
-        self.store_new_site(document, administrator, &password, author, mark).await.map(drop)
+        let site = NewSite::with_password(document, administrator, &password, mark);
+        self.store_new_site(site, author).await.map(drop)
     }
 
-    /// `mark` records the setup in the same transaction.
+    /// One transaction stores the site, its accounts and the first entry of its audit log.
     async fn store_new_site(
         &self,
-        document: &str,
-        administrator: AgentAccount,
-        password: &Password,
+        new: NewSite<'_>,
         author: AuditAuthor,
-        mark: Statement,
     ) -> Result<SiteConfig, DeskError> {
-        // A pass for this name could delete the site.
-        if is_load_test_site(&administrator.site)
-            || self.store.find_site(&administrator.site).await?.is_some()
+        let id = new.administrator.site.clone();
+        // A pass for the name of a load test could delete the site.
+        if is_load_test_site(&id) || id.is_platform() || self.store.find_site(&id).await?.is_some()
         {
             return Err(DeskError::Taken("the name of the site"));
         }
 
-        let (mut site, administrator, colleagues) =
-            plan_new_site(document, administrator, author.at)?;
-        let others = self.store.list_site_versions().await?;
-        site.is_further_site = others.iter().any(|(other, _)| !is_load_test_site(other));
-        let details = json!({ "administrator": administrator.email });
-        let hash = self.password_checker.hash_password(password).await?;
+        let mut blank = SiteConfig { terms: new.terms, ..new_site_config(id)? };
+        blank.is_further_site = blank.belongs_to_seller() || self.has_ordinary_site().await?;
+        let planning =
+            self.documents.plan_new_site(new.document, blank, new.administrator, author.at);
+        let (mut site, administrator, colleagues) = planning.await?;
+        site.title = new.title.unwrap_or(site.title);
 
-        // Nobody learns this password. The administrator gives each colleague a link.
-        let unknown = self.password_checker.hash_password(&Password::random()).await?;
+        let details = json!({ "administrator": administrator.email });
+        let entry = site_change_audit_entry(&site.id, AuditAction::SET_UP_SITE, author, &details);
+        // The administrator gives each colleague a link.
+        let no_password = self.password_checker.hash_of_no_password();
+        let hash = match new.password {
+            Some(password) => self.password_checker.hash_password(password).await?,
+            None => no_password.clone(),
+        };
         let mut accounts = vec![(administrator, hash)];
-        accounts.extend(colleagues.into_iter().map(|account| (account, unknown.clone())));
-        let changes = vec![mark.or_taken("link"), add_accounts_statement(&accounts)];
+        accounts.extend(colleagues.into_iter().map(|account| (account, no_password.clone())));
+
+        let mut changes =
+            vec![add_accounts_statement(&accounts), add_audit_entry_statement(&entry)];
+        changes.extend(new.further_changes);
         self.store.put_site_together_with(&site, 0, changes).await?;
-        let action = AuditAction::SET_UP_SITE;
-        self.write_audit_entry(site_change_audit_entry(&site.id, action, author, &details)).await?;
         Ok(site)
+    }
+
+    async fn has_ordinary_site(&self) -> Result<bool, DeskError> {
+        let sites = self.store.list_site_versions().await?;
+        Ok(sites.iter().any(|(site, _)| !is_load_test_site(site) && !site.is_platform()))
     }
 
     /// Returns the first administrator and their site.

@@ -24,7 +24,7 @@ async fn issue_visitor_token(
     request: v1::IssueVisitorTokenRequest,
 ) -> Result<v1::Token, CallRejection> {
     let site = call.admit_widget(&request.site_key).await?;
-    auth::issue_visitor_token(&call, call.peer, &site, &request).await
+    auth::issue_visitor_token(&call, call.peer, &site, call.page.as_ref(), &request).await
 }
 
 async fn issue_visitor_challenge(

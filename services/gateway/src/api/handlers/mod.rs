@@ -13,6 +13,7 @@ mod identity_secrets;
 mod notes;
 mod own_messages;
 mod passwords;
+mod platform_sign_in;
 mod reply_readers;
 mod routing;
 mod rule_counts;
@@ -39,6 +40,7 @@ pub(super) static HANDLERS: LazyLock<GatewayHandlers> = LazyLock::new(|| {
     identity_secrets::add_handlers(&mut handlers);
     own_messages::add_handlers(&mut handlers);
     passwords::add_handlers(&mut handlers);
+    platform_sign_in::add_handlers(&mut handlers);
     reply_readers::add_handlers(&mut handlers);
     routing::add_handlers(&mut handlers);
     rule_counts::add_handlers(&mut handlers);

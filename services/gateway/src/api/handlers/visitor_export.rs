@@ -1,15 +1,18 @@
-//! Streams all stored data of a customer.
+//! Streams all stored data of a customer, or of a buyer in all her sites.
 
 use super::table::GatewayHandlers;
 use crate::admission::file_transfers::{DownloadPlace, attachment_to_proto, open_attachment};
 use crate::api::calls::Call;
 use crate::api::state::ApiState;
 use crate::api::streams::{AnswerStream, stopping_error};
+use crate::identity::audit::record_action;
+use crate::identity::customers::{SentJwt, verify_customer};
 use frontdesk_conversation::access::SystemRight;
 use frontdesk_conversation::{ConversationSummary, DeliveryContent, Event, EventBody};
 use frontdesk_conversation_proto::{event_from_proto, summary_to_conversation_state};
-use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, ParticipantKind};
+use frontdesk_core::visitor_ids::{customer_visitor_id, visitor_of_buyer};
 use frontdesk_desk_core::conversations::virus_scans::FileVerdict;
 use frontdesk_desk_core::sites::configuration::{AttachmentRecord, AttachmentState};
 use frontdesk_desk_rpc::desk::{AttachmentFilter, find_attachment_patiently};
@@ -17,6 +20,7 @@ use frontdesk_proto::v1::{self, ExportCustomerPage};
 use frontdesk_rpc::ApiError;
 use futures::TryStreamExt as _;
 use serde_json::json;
+use std::sync::Arc;
 use tokio::sync::mpsc;
 
 /// Events per page, so that a page stays far below the gRPC message limit.
@@ -28,6 +32,7 @@ type ExportPageSender = mpsc::Sender<Result<ExportCustomerPage, ApiError>>;
 
 pub(super) fn add_handlers(handlers: &mut GatewayHandlers) {
     handlers.add_stream(export_customer);
+    handlers.add_stream(export_buyer);
 }
 
 async fn export_customer(
@@ -45,19 +50,85 @@ async fn export_customer(
         call.audit(record.customer_id.clone(), details.clone()).await?;
     }
 
-    let (pages, stream) = mpsc::channel(MAX_QUEUED_PAGES);
-    // The task ends when everything is sent, the caller disconnects or the gateway stops.
-    call.tasks.clone().spawn("gateway.export", async move {
-        let send_all = async {
-            send(&pages, first_page).await?;
-            for conversation in conversations {
-                send_conversation_pages(&call, conversation, with_notes, &pages).await?;
-            }
-            Ok(())
-        };
+    let send_all = move |call: Arc<Call>, pages: ExportPageSender| async move {
+        send(&pages, first_page).await?;
+        for conversation in conversations {
+            send_conversation_pages(&call, conversation, with_notes, &pages).await?;
+        }
+        Ok(())
+    };
+    Ok(stream_export(call, download, send_all))
+}
 
+async fn export_buyer(
+    call: Call,
+    request: v1::ExportBuyerRequest,
+) -> Result<AnswerStream<ExportCustomerPage>, ApiError> {
+    let download = DownloadPlace::reserve(&call, &call.peer.signed_in_requester(call.caller()))?;
+    let platform = call.deps.load_site(call.site()).await?;
+    let jwt = SentJwt { text: &request.identity_token, page: None };
+    let identity = verify_customer(&call, &platform, jwt).await;
+    let identity = identity.map_err(|rejection| {
+        ApiError::invalid_field("identity_token", rejection.error.to_string())
+    })?;
+    let buyer = customer_visitor_id(call.site(), &identity.customer.id);
+
+    let mut sites = call.deps.desk.list_sites_of_buyer(buyer).await?;
+    call.audit(buyer.to_string(), json!({ "sites": sites.len() })).await?;
+    // The platform itself has her devices.
+    sites.insert(0, platform.id.clone());
+
+    let send_all = move |call: Arc<Call>, pages: ExportPageSender| async move {
+        for site in &sites {
+            send_buyers_site(&call, site, buyer, &pages).await?;
+        }
+        Ok(())
+    };
+    Ok(stream_export(call, download, send_all))
+}
+
+async fn send_buyers_site(
+    call: &Call,
+    site: &SiteId,
+    buyer: VisitorId,
+    pages: &ExportPageSender,
+) -> Result<(), ApiError> {
+    let customer_id = visitor_of_buyer(site, buyer).to_string();
+    let request =
+        v1::ExportCustomerRequest { customer_id: customer_id.clone(), ..Default::default() };
+    let (mut first_page, conversations) =
+        match call.deps.visitor_data.begin_customer_export(site, request).await {
+            Err(ApiError::NotFound(_)) => return Ok(()),
+            begun => begun?,
+        };
+    if !site.is_platform() {
+        let details = json!({ "conversations": conversations.len() });
+        let action = call.audit_action()?;
+        record_action(call, site, call.author.clone(), action, customer_id, details).await?;
+    }
+
+    // These two are hints for an administrator, and the operator passes the export on as it is.
+    first_page.related_customer_ids.clear();
+    first_page.leftovers.clear();
+    send(pages, ExportCustomerPage { site: site.to_string(), ..first_page }).await?;
+    for conversation in conversations {
+        send_conversation_pages(call, conversation, false, pages).await?;
+    }
+    Ok(())
+}
+
+/// Its task ends when everything is sent, the caller disconnects or the gateway stops.
+fn stream_export<F: Future<Output = Result<(), ApiError>> + Send + 'static>(
+    call: Call,
+    download: DownloadPlace,
+    send_all: impl FnOnce(Arc<Call>, ExportPageSender) -> F,
+) -> AnswerStream<ExportCustomerPage> {
+    let call = Arc::new(call);
+    let (pages, stream) = mpsc::channel(MAX_QUEUED_PAGES);
+    let sending = send_all(call.clone(), pages.clone());
+    call.tasks.clone().spawn("gateway.export", async move {
         let result = tokio::select! {
-            result = send_all => result,
+            result = sending => result,
             () = pages.closed() => return,
             () = call.stopping.cancelled() => Err(stopping_error()),
         };
@@ -66,7 +137,7 @@ async fn export_customer(
             let _ = pages.send(Err(error)).await;
         }
     });
-    Ok(AnswerStream { download: Some(download), ..AnswerStream::new(stream) })
+    AnswerStream { download: Some(download), ..AnswerStream::new(stream) }
 }
 
 /// Whether emails of the conversation may have gone to another person than its customer.

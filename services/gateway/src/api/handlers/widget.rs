@@ -4,7 +4,7 @@
 use super::table::GatewayHandlers;
 use crate::admission::call_rejection::CallRejection;
 use crate::api::calls::PublicCall;
-use crate::identity::customers::admit_customer;
+use crate::identity::customers::{SentJwt, admit_customer};
 use frontdesk_conversation::access::SystemRight;
 use frontdesk_conversation::automation::queue_routes::{VisitContext, choose_route};
 use frontdesk_conversation::opening_hours::OpeningState;
@@ -75,7 +75,8 @@ async fn check_unseen_conversation(
     request: v1::CheckUnseenConversationRequest,
 ) -> Result<v1::CheckUnseenConversationResponse, CallRejection> {
     let site = call.admit_widget(&request.site_key).await?;
-    let (principal, _) = admit_customer(&call, call.peer, &site, &request.identity_token)?;
+    let jwt = SentJwt { text: &request.identity_token, page: call.page.as_ref() };
+    let (principal, _) = admit_customer(&call, call.peer, &site, jwt).await?;
     let listed = call.deps.sessions.list_conversation_summaries(
         site.id.clone(),
         ConversationFilter::OfVisitor(VisitorId::from_uuid(principal.id)),

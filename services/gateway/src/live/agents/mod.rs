@@ -12,3 +12,4 @@
 
 pub(crate) mod agent_profiles;
 pub(crate) mod open_requests;
+pub(crate) mod staffed_sites;

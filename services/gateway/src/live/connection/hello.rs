@@ -9,7 +9,7 @@ use crate::admission::limiter::LimitPermit;
 use crate::identity::api_keys::is_api_key_revoked;
 use crate::identity::auth;
 use crate::identity::conversation_links::check_link_not_ended;
-use crate::identity::page_origins::{CallingPage, check_page_origin};
+use crate::identity::page_origins::check_page_origin;
 use crate::identity::queue_limit::load_readable_queues;
 use crate::identity::session_basis::{ConnectionCredentials, SessionBasis};
 use crate::identity::token_lifetimes::TokenTimes;
@@ -32,7 +32,8 @@ use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::access::identity::sign_in_settings::ApiKeyScope;
-use frontdesk_desk_rpc::api_keys::API_KEY_PREFIX;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
+use frontdesk_desk_rpc::api_keys::has_key_prefix;
 use frontdesk_desk_rpc::convert::consent::consent_text_to_proto;
 use frontdesk_presence_core::{AgentProfile, AgentView};
 use frontdesk_proto::client_errors::CloseCode;
@@ -125,7 +126,9 @@ pub(super) async fn open_connection(
     }
     peer.check_pass_covers_site(&principal.site)
         .map_err(|error| HelloError(CloseCode::TokenRejected, error))?;
-    check_connection_origin(&shared, &principal, page.as_ref()).await?;
+    let site = load_open_site(&shared, &principal).await?;
+    check_page_origin(&shared, &site, page.as_ref())
+        .map_err(|error| HelloError(CloseCode::TokenRejected, error))?;
     let profile =
         check_account_and_load_profile(&shared, &mut principal, generation, &basis).await?;
     check_api_key(&shared, &principal, &basis).await?;
@@ -200,7 +203,7 @@ fn choose_token<'a>(
         hello.token.as_str()
     };
 
-    if token.starts_with(API_KEY_PREFIX) {
+    if has_key_prefix(token) {
         return Err(unauthenticated_hello_error("this is an API key; SignIn returns its token"));
     }
     Ok(token)
@@ -242,19 +245,14 @@ fn unauthenticated_hello_error(reason: &str) -> HelloError {
     HelloError(CloseCode::TokenRejected, ApiError::Unauthenticated(reason.into()))
 }
 
-/// A web page may connect only if the site allows its origin.
-async fn check_connection_origin(
+async fn load_open_site(
     shared: &LiveState,
     principal: &Principal,
-    page: Option<&CallingPage>,
-) -> Result<(), HelloError> {
-    if page.is_none() {
-        return Ok(());
-    }
+) -> Result<Arc<SiteConfig>, HelloError> {
     let site = shared.deps.find_site(&principal.site).await?;
     let site = site.ok_or_else(|| unauthenticated_hello_error("the site does not exist"))?;
-    check_page_origin(shared, &site, page)
-        .map_err(|error| HelloError(CloseCode::TokenRejected, error))
+    shared.admit_site(&site).map_err(|error| HelloError(CloseCode::TokenRejected, error))?;
+    Ok(site)
 }
 
 /// The fields that depend on the configuration of the site.
@@ -262,9 +260,8 @@ async fn load_site_fields_of_welcome(
     shared: &LiveState,
     principal: &Principal,
 ) -> Result<v1::Welcome, HelloError> {
-    let Some(site) = shared.deps.find_site(&principal.site).await? else {
-        return Err(unauthenticated_hello_error("the site does not exist"));
-    };
+    // The connection is in the table by now, so it cannot slip past a suspension or a deletion.
+    let site = load_open_site(shared, principal).await?;
 
     let consent = site.privacy.consent.as_ref().filter(|_| principal.role == UserRole::Visitor);
     let queues = site.queues.iter().filter(|_| principal.role != UserRole::Visitor);

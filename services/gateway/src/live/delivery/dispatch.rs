@@ -204,7 +204,7 @@ fn deliver_list_change(shared: &LiveState, delivery: ListDelivery) -> Option<Fan
 fn deliver_inbox_row(shared: &LiveState, change: &CustomerInboxDelivery) -> Option<FanOutResult> {
     let CustomerInboxDelivery { site, visitor, conversation, row } = change;
     shared.customer_inboxes.deliver_row(
-        site,
+        &site.parse().ok()?,
         visitor.parse().ok()?,
         conversation.parse().ok()?,
         row,

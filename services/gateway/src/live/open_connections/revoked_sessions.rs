@@ -1,5 +1,5 @@
-//! Ends connections of ended sign-ins, of signed-out accounts, of revoked API keys and of deleted sites.
-//! It also ends those whose caller has other limits now, because a connection keeps its `Principal`.
+//! Ends connections of ended sign-ins, of signed-out accounts, of revoked API keys, and of deleted or
+//! suspended sites. It also ends those whose caller has other limits now, because a connection keeps its `Principal`.
 
 use crate::identity::conversation_links::check_link_not_ended;
 use crate::identity::session_basis::SessionBasis;
@@ -41,23 +41,25 @@ pub(crate) async fn watch_revoked_sessions(shared: Arc<LiveState>) {
         }
     };
     let regularly = WorkCause::Periodic.apply_to(regularly);
-    let watching = join3(after_changes, regularly, watch_deleted_sites(&shared));
+    let watching = join3(after_changes, regularly, watch_closed_sites(&shared));
     shared.stopping.run_until_cancelled(watching).await;
 }
 
 /// Needs no regular check, because a Hello reads its site after it has entered the table.
-async fn watch_deleted_sites(shared: &LiveState) {
+async fn watch_closed_sites(shared: &LiveState) {
     let mut watch = ChangeWatch::new(shared.deps.desk.change_feed(), &[ChangeTopic::Settings]);
     loop {
-        let closed = close_deleted_sites(shared, &watch.changed_sites().await).await;
+        let closed = apply_site_changes(shared, &watch.changed_sites().await).await;
         watch.confirm_or_retry(closed);
     }
 }
 
-async fn close_deleted_sites(shared: &LiveState, sites: &ChangedSites) -> Result<(), ApiError> {
-    for site in shared.connection_table.connected_sites() {
-        if sites.contains(&site) && shared.deps.find_site(&site).await?.is_none() {
-            shared.connection_table.close_deleted_site(&site);
+/// Admitting a site again also gives its new limits to the connections that stay.
+async fn apply_site_changes(shared: &LiveState, sites: &ChangedSites) -> Result<(), ApiError> {
+    for id in shared.connection_table.connected_sites(|site| sites.contains(site)) {
+        let site = shared.deps.find_site(&id).await?;
+        if site.is_none_or(|site| shared.admit_site(&site).is_err()) {
+            shared.connection_table.close_site(&id);
         }
     }
     Ok(())

@@ -5,6 +5,7 @@ use super::execution::RequestAnswer;
 use super::load_shedding::slow_down_offers_if_late;
 use super::opening_checks::count_opening;
 use crate::identity::customers::check_anonymous_visitors_allowed;
+use crate::identity::customers::find_buyer;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::client::ConnectedClient;
 use crate::live::delivery::following;
@@ -116,6 +117,12 @@ pub(super) async fn submit_start(
 ) -> Result<Vec<String>, ApiError> {
     let NewConversation { id, request, first_message, first_message_data } = new_conversation;
     let site = client.shared.deps.load_site(&client.principal().site).await?;
+    if site.id.is_platform() {
+        let reason =
+            "this connection has only the buyer's inbox; connect to a seller's site to write";
+        return Err(ApiError::Forbidden(reason.into()));
+    }
+
     let mut corrector = PageInputCorrector::default();
     let mut start = build_start_request(client, &site, &request, first_message, &mut corrector)?;
     start.company = find_company_of_client(client).await;
@@ -128,6 +135,11 @@ pub(super) async fn submit_start(
 
     // This wait is not measured, because a slow desk must not turn visitors away.
     check_visitor_not_blocked(&client.shared, client.principal(), id).await?;
+    // This comes first, so that her inbox cannot lack a conversation that she has started.
+    if let Some(buyer) = client.basis.customer().and_then(|customer| find_buyer(customer)) {
+        client.shared.deps.desk.add_buyer_to_site(buyer, &site.id).await?;
+    }
+
     let may_be_live = may_start_live_chat(&site, &start);
     let origin = Origin::Client(visitor);
     let envelope =

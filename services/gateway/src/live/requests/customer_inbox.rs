@@ -35,8 +35,8 @@ pub(super) fn list_page(client: &Arc<ConnectedClient>, r: &v1::ListCustomerInbox
     let after = parse_page_token(&r.page_token)?;
     let client = client.clone();
     Ok(RequestExecution::ordered(async move {
-        let (page, _) = load_page(&client.shared, &client.reader, after, page_size).await?;
-        Ok(Some(Frame::CustomerInbox(page)))
+        let loaded = load_page(&client.shared, &client.reader, after, page_size).await?;
+        Ok(Some(Frame::CustomerInbox(loaded.page)))
     }))
 }
 

@@ -3,12 +3,19 @@
 //! A watcher first loads a snapshot. Rows that arrive meanwhile wait for it, and `UnreadTally` drops
 //! whatever is older than what the client has. So the order of the journal's answer and the bus does
 //! not matter, as long as the owners know of the watcher before the journal is read.
+//!
+//! A buyer watches under her id on the platform, and gets the rows of all her sites. A row of a site that
+//! her last snapshot did not know is never passed on. It causes a new snapshot, which shows whether she
+//! has begun to write there, or whether a stranger has written to her.
 
 use crate::live::frames::codec;
 use crate::live::frames::outbox::FrameDurability;
 use crate::live::registry::ReaderConnection;
 use frontdesk_conversation::customer_inbox::{InboxCount, InboxWatchList, UnreadTally};
-use frontdesk_core::ids::{ConversationId, NodeId, Seq, VisitorId};
+use frontdesk_core::ids::{ConversationId, NodeId, Seq, SiteId, VisitorId};
+use frontdesk_core::visitor_ids::buyer_of_visitor;
+use frontdesk_desk_rpc::buyer_inbox::BuyersSites;
+use frontdesk_desk_rpc::desk::BuyersSite;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,12 +41,16 @@ struct WatcherTable {
     has_lost_rows: bool,
 }
 
+type WaitingRows = BTreeMap<ConversationId, (SiteId, ChangedRow)>;
+
 struct InboxWatcher {
     reader: Arc<ReaderConnection>,
     page_size: u32,
     tally: UnreadTally,
+    /// Only for a buyer.
+    sites: BuyersSites,
     /// The number of the running load, and the rows that wait for it.
-    load: Option<(u64, BTreeMap<ConversationId, ChangedRow>)>,
+    load: Option<(u64, WaitingRows)>,
     /// It may have missed a row since its last load began.
     is_stale: bool,
     /// No reload replaces the first load, because the client's request waits for that snapshot.
@@ -53,6 +64,19 @@ pub(crate) struct SnapshotLoad {
     pub(crate) reader: Arc<ReaderConnection>,
     pub(crate) page_size: u32,
     pub(crate) number: u64,
+}
+
+#[derive(Default)]
+pub(crate) struct LoadedInbox {
+    pub(crate) page: v1::CustomerInbox,
+    pub(crate) tally: UnreadTally,
+    /// Only for a buyer.
+    pub(crate) sites: BuyersSites,
+}
+
+pub(crate) fn name_site_in_row(row: &mut v1::CustomerInboxRow, site: &BuyersSite) {
+    row.site_key.clone_from(&site.key);
+    row.site_title.clone_from(&site.title);
 }
 
 pub(crate) fn visitor_of(reader: &ReaderConnection) -> VisitorId {
@@ -71,6 +95,7 @@ impl CustomerInboxes {
             reader: reader.clone(),
             page_size,
             tally: UnreadTally::default(),
+            sites: BuyersSites::new(),
             load: None,
             is_stale: false,
             has_snapshot: false,
@@ -94,28 +119,34 @@ impl CustomerInboxes {
 
     pub(crate) fn deliver_row(
         &self,
-        site: &str,
+        site: &SiteId,
         visitor: VisitorId,
         id: ConversationId,
         row: &ChangedRow,
     ) {
         let mut table = self.table.lock();
         let watchers = table.by_visitor.get_mut(&visitor).into_iter().flatten();
-        for watcher in watchers.filter(|watcher| watcher.reader.principal.site.as_str() == site) {
-            watcher.take_row(id, row.clone());
+        for watcher in watchers.filter(|watcher| watcher.reader.principal.site == *site) {
+            watcher.take_row(site, id, row.clone());
+        }
+
+        let Some(buyer) = buyer_of_visitor(site, visitor) else { return };
+        let watchers = table.by_visitor.get_mut(&buyer).into_iter().flatten();
+        for watcher in watchers.filter(|watcher| watcher.reader.principal.site.is_platform()) {
+            watcher.take_row(site, id, row.clone());
+            if watcher.is_stale {
+                self.reload_due.notify_one();
+            }
         }
     }
 
     /// Sends the snapshot, and then the rows that have waited for it.
-    pub(crate) fn finish_load(
-        &self,
-        load: &SnapshotLoad,
-        page: v1::CustomerInbox,
-        tally: UnreadTally,
-    ) {
+    pub(crate) fn finish_load(&self, load: &SnapshotLoad, loaded: LoadedInbox) {
+        let LoadedInbox { page, tally, sites } = loaded;
         let mut table = self.table.lock();
         let Some(watcher) = table.find_watcher(load) else { return };
         watcher.tally = tally;
+        watcher.sites = sites;
         watcher.has_snapshot = true;
         // A key gets its old id again once retention has deleted the erased conversation.
         for id in page.rows.iter().filter_map(|row| row.conversation_id.parse().ok()) {
@@ -212,22 +243,30 @@ impl InboxWatcher {
 
     fn end_load(&mut self) {
         let (_, waiting_rows) = self.load.take().unwrap_or_default();
-        for (id, row) in waiting_rows {
-            self.take_row(id, row);
+        for (id, (site, row)) in waiting_rows {
+            self.take_row(&site, id, row);
         }
     }
 
-    fn take_row(&mut self, id: ConversationId, row: ChangedRow) {
+    fn take_row(&mut self, site: &SiteId, id: ConversationId, mut row: ChangedRow) {
         let count = count_of_row(id, &row);
         if let Some((_, waiting_rows)) = &mut self.load {
             let is_newest = waiting_rows
                 .get(&id)
-                .is_none_or(|known| count.is_newer_than(count_of_row(id, known)));
+                .is_none_or(|(_, known)| count.is_newer_than(count_of_row(id, known)));
             if is_newest {
-                waiting_rows.insert(id, row);
+                waiting_rows.insert(id, (site.clone(), row));
             }
             return;
         }
+        if *site != self.reader.principal.site {
+            let Some(site) = self.sites.get(site) else {
+                self.is_stale |= row.is_some();
+                return;
+            };
+            row.iter_mut().for_each(|row| name_site_in_row(row, site));
+        }
+
         let is_overtaken = row.is_some() && self.removed_ids.contains(&id);
         if is_overtaken || !self.tally.update(count) {
             return;
@@ -278,7 +317,7 @@ mod tests {
     }
 
     fn finish_with_empty_inbox(inboxes: &CustomerInboxes, load: &SnapshotLoad) {
-        inboxes.finish_load(load, v1::CustomerInbox::default(), UnreadTally::default());
+        inboxes.finish_load(load, LoadedInbox::default());
     }
 
     fn begin_due_reloads(inboxes: &CustomerInboxes) -> Vec<SnapshotLoad> {
@@ -316,7 +355,7 @@ mod tests {
         let reader = &first.reader;
         let id = ConversationId::from_uuid(Uuid::from_u128(2));
         let deliver =
-            |row| inboxes.deliver_row(reader.principal.site.as_str(), visitor_of(reader), id, &row);
+            |row| inboxes.deliver_row(&reader.principal.site, visitor_of(reader), id, &row);
 
         // The removal reveals the gap, so a snapshot comes between it and the overtaken row.
         deliver(None);

@@ -20,6 +20,8 @@ use frontdesk_core::limits::Resource;
 use frontdesk_desk_core::access::identity::page_origins::PageOrigin;
 use frontdesk_desk_core::knowledge::help::{HelpContent, HelpQuery, article_url};
 use frontdesk_desk_core::sites::configuration::SiteConfig;
+use frontdesk_desk_core::sites::configuration::site_marks::SiteMark;
+use frontdesk_desk_rpc::desk::list_sites_including;
 use frontdesk_proto::v1::HelpOutcome;
 use frontdesk_rpc::ApiError;
 use layout::HelpPage;
@@ -45,7 +47,7 @@ impl<'s> HelpVisit<'s> {
         name: &str,
     ) -> Result<Self, ApiError> {
         let id: SiteId = name.parse().map_err(|_| no_such_page())?;
-        Ok(Self { shared, peer, site: shared.deps.find_site(&id).await?.ok_or_else(no_such_page)? })
+        Ok(Self { shared, peer, site: shared.find_open_site(&id).await?.ok_or_else(no_such_page)? })
     }
 
     pub(crate) async fn read_help(
@@ -239,9 +241,11 @@ async fn find_moved_article(
 
 /// The only site, or else the only one with this domain.
 async fn find_site_of_host(shared: &PagesState, host: &str) -> Result<SiteId, ApiError> {
-    let mut sites = shared.deps.desk.list_site_configs().await?;
+    let domain = host.split(':').next().unwrap_or_default();
+    let marks = vec![SiteMark::HelpDomain(domain.to_owned())];
+    let mut sites = list_sites_including(&*shared.deps.desk, marks).await?;
     if sites.len() > 1 {
-        sites.retain(|site| site.help_centre.domain.as_deref() == host.split(':').next());
+        sites.retain(|site| site.help_centre.domain.as_deref() == Some(domain));
     }
     if let [site] = &sites[..] { Ok(site.id.clone()) } else { Err(no_such_page()) }
 }

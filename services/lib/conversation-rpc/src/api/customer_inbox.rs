@@ -11,6 +11,7 @@ use std::cmp::Reverse;
 
 const MAX_PARALLEL_OWNER_CALLS: usize = 16;
 
+#[derive(Default)]
 pub struct CustomerInboxPage {
     /// In the inbox's order.
     pub summaries: Vec<ConversationSummary>,

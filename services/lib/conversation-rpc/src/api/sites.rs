@@ -13,9 +13,11 @@ use std::sync::Arc;
 pub trait SiteDirectory: HasChangeFeed + Send + Sync + 'static {
     async fn find_site_config(&self, site: &SiteId) -> Result<Option<Arc<EngineConfig>>, ApiError>;
 
+    /// At most `MAX_PRELOADED_SITES`.
     async fn list_site_configs(&self) -> Result<Vec<Arc<EngineConfig>>, ApiError>;
 
-    /// For the holder of a `ChangeWatch`, so it is never cached. Leaves out deleted sites.
+    /// For the holder of a `ChangeWatch`, so it is never cached. Leaves out deleted sites. `All`
+    /// gets at most `MAX_PRELOADED_SITES`.
     async fn load_changed_sites(
         &self,
         changed: &ChangedSites,

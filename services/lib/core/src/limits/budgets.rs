@@ -33,7 +33,9 @@ fn applicable_budgets<'a>(
     requester: &'a Requester,
 ) -> impl Iterator<Item = (Limit, BudgetOwner)> + 'a {
     limits.iter().flat_map(move |limit| {
-        let limit = grow_with_staff(*limit, limits, requester.staff_count(limit.scope));
+        let limit = requester
+            .find_own_limit(*limit)
+            .unwrap_or_else(|| grow_with_staff(*limit, limits, requester.staff_count(limit.scope)));
         let owner = find_budget_owner(limit, requester);
         let block = owner.as_ref().and_then(BudgetOwner::ipv6_block).map(|block| {
             let amount = limit.amount.saturating_mul(NETWORKS_PER_IPV6_BLOCK);

@@ -20,6 +20,7 @@ pub mod offer_pace;
 mod proptests;
 pub mod repeat_filter;
 mod requester;
+mod site_limits;
 pub mod start_throttle;
 #[cfg(test)]
 mod tests;
@@ -34,3 +35,4 @@ pub use catalog::{
 };
 pub use load_test_pass::{LoadTestPass, is_load_test_site};
 pub use requester::{Network, Requester};
+pub use site_limits::{NoSiteLimit, SiteLimits};

@@ -1,7 +1,8 @@
 //! Describes the sender of a request. This decides which budgets the request draws on.
 
-use super::catalog::{LimitScope, Resource};
+use super::catalog::{Limit, LimitScope, Resource};
 use super::load_test_pass::LoadTestPass;
+use super::site_limits::SiteLimits;
 use crate::ids::{ConversationId, SiteId};
 use core::net::{IpAddr, Ipv6Addr};
 use std::fmt;
@@ -33,6 +34,7 @@ pub struct Requester {
     is_staff: bool,
     staff_counts: StaffCounts,
     pass: Option<LoadTestPass>,
+    site_limits: Option<SiteLimits>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -58,6 +60,7 @@ impl Requester {
             is_staff: false,
             staff_counts: StaffCounts::default(),
             pass: None,
+            site_limits: None,
         }
     }
 
@@ -68,6 +71,19 @@ impl Requester {
 
     pub fn with_site(self, site: SiteId) -> Self {
         Self { site: Some(site), ..self }
+    }
+
+    pub fn with_site_limits(self, limits: &SiteLimits) -> Self {
+        Self { site_limits: Some(limits.clone()), ..self }
+    }
+
+    pub fn site(&self) -> Option<&SiteId> {
+        self.site.as_ref()
+    }
+
+    /// The limit with the amount that the operator has given to this site, if there is one.
+    pub(super) fn find_own_limit(&self, limit: Limit) -> Option<Limit> {
+        self.site_limits.as_ref()?.replace_limit(limit)
     }
 
     /// Set only a person who has proved who they are. Otherwise a stranger uses up their budget.

@@ -52,6 +52,12 @@ impl AuditAction {
     pub const UPDATE_CONVERSATION: Self = Self::new("update_conversation");
     pub const SET_UP_SITE: Self = Self::new("set_up_site");
     pub const DELETE_SITE: Self = Self::new("delete_site");
+    /// Changed a site's suspension, limits or grants.
+    pub const CHANGE_SITE_TERMS: Self = Self::new("change_site_terms");
+    /// In the platform's log: an operator's key has called a method of a site.
+    pub const CALL_IN_SITE: Self = Self::new("call_in_site");
+    pub const READ_IN_SITE: Self = Self::new("read_in_site");
+    pub const CREATE_API_KEY: Self = Self::new("create_api_key");
     pub const ERASE_CUSTOMER: Self = Self::new("erase_customer");
     /// Erased data again that a restore had brought back.
     pub const REPEAT_ERASURE: Self = Self::new("repeat_erasure");

@@ -1,7 +1,6 @@
 //! Passes every call but the submission of a command on to the owner, as it is.
 
 use super::CheckedSessions;
-use super::site_checks::KnownCheck;
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_conversation::access::{ReadAuthority, SystemRight};
@@ -39,7 +38,8 @@ impl ConversationOwner for CheckedSessions {
     }
 
     fn waits_for_receiver(&self, site: &SiteId) -> bool {
-        matches!(self.0.sites.find_known(site), KnownCheck::Present(check) if check.webhook.is_some())
+        let chain = self.0.sites.find_known(site).unwrap_or_default();
+        chain.iter().any(|check| check.webhook.is_some())
     }
 
     async fn attach_gateway(

@@ -33,7 +33,7 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::{Supervisor, with_clone};
 use lanes::{LaneKey, Lanes, Turn};
-use site_checks::{KnownCheck, SiteCheck, SiteChecks};
+use site_checks::{CheckChain, SiteCheck, SiteChecks};
 use std::sync::{Arc, OnceLock, Weak};
 use tokio::sync::oneshot;
 
@@ -55,7 +55,8 @@ struct CheckState {
 enum PendingSteps {
     /// This process has not loaded the settings yet.
     All,
-    Receiver(Arc<SiteCheck>),
+    /// The receiver of this check, and then the further checks.
+    Receiver(Arc<SiteCheck>, CheckChain),
     Rejection(ApiError),
     Nothing,
 }
@@ -91,15 +92,14 @@ impl CheckedSessions {
         let Origin::Client(sender) = &envelope.origin else { return state.submit(envelope, trace) };
         let lane = LaneKey::new(envelope.conversation, sender);
         let known = state.sites.find_known(&sender.site);
-        if matches!(known, KnownCheck::Absent) && !state.lanes.is_open(lane) {
+        if known.as_ref().is_some_and(CheckChain::is_empty) && !state.lanes.is_open(lane) {
             return state.submit(envelope, trace);
         }
 
         let site = sender.site.clone();
         let steps = match known {
-            KnownCheck::NotLoaded => PendingSteps::All,
-            KnownCheck::Absent => PendingSteps::Nothing,
-            KnownCheck::Present(check) => apply_rules(check, &mut envelope),
+            None => PendingSteps::All,
+            Some(checks) => apply_rules(checks, &mut envelope),
         };
         if matches!(steps, PendingSteps::Nothing) && !state.lanes.is_open(lane) {
             return state.submit(envelope, trace);
@@ -120,15 +120,20 @@ impl CheckedSessions {
     }
 }
 
-fn apply_rules(check: Arc<SiteCheck>, envelope: &mut CommandEnvelope) -> PendingSteps {
-    match check.apply_rules(envelope) {
-        Ok(true) => PendingSteps::Receiver(check),
-        Ok(false) => PendingSteps::Nothing,
-        Err(explanation) => match withhold_or_reject(envelope, &explanation) {
-            Ok(()) => PendingSteps::Nothing,
-            Err(rejection) => PendingSteps::Rejection(rejection),
-        },
+/// Goes as far as it can without waiting.
+fn apply_rules(mut checks: CheckChain, envelope: &mut CommandEnvelope) -> PendingSteps {
+    while let Some(check) = checks.pop_front() {
+        match check.apply_rules(envelope) {
+            Ok(true) => return PendingSteps::Receiver(check, checks),
+            Ok(false) => {}
+            Err(explanation) => {
+                if let Err(rejection) = withhold_or_reject(envelope, &explanation) {
+                    return PendingSteps::Rejection(rejection);
+                }
+            }
+        }
     }
+    PendingSteps::Nothing
 }
 
 fn withhold_or_reject(envelope: &mut CommandEnvelope, explanation: &str) -> Result<(), ApiError> {
@@ -176,22 +181,20 @@ impl CheckState {
         mut steps: PendingSteps,
         envelope: &mut CommandEnvelope,
     ) -> Result<(), ApiError> {
-        if matches!(steps, PendingSteps::All)
-            && let Some(check) = self.sites.load_for_command(site, envelope).await?
-        {
-            steps = apply_rules(check, envelope);
-        }
-
-        match steps {
-            PendingSteps::All | PendingSteps::Nothing => Ok(()),
-            PendingSteps::Rejection(rejection) => Err(rejection),
-            PendingSteps::Receiver(check) => {
-                let verdict = self.ask_receiver(site, &check, envelope).await?;
-                match envelope.apply_verdict(verdict) {
-                    Ok(()) => Ok(()),
-                    Err(explanation) => withhold_or_reject(envelope, &explanation),
+        loop {
+            let checks = match steps {
+                PendingSteps::Nothing => return Ok(()),
+                PendingSteps::Rejection(rejection) => return Err(rejection),
+                PendingSteps::All => self.sites.load_for_command(site, envelope).await?,
+                PendingSteps::Receiver(check, further_checks) => {
+                    let verdict = self.ask_receiver(site, &check, envelope).await?;
+                    if let Err(explanation) = envelope.apply_verdict(verdict) {
+                        withhold_or_reject(envelope, &explanation)?;
+                    }
+                    further_checks
                 }
-            }
+            };
+            steps = apply_rules(checks, envelope);
         }
     }
 
@@ -209,7 +212,9 @@ impl CheckState {
         let request = build_request(site, envelope.conversation, message);
         let courier = self.webhooks.get().and_then(Weak::upgrade);
         let answer = match courier {
-            Some(courier) => courier.ask_before_send(site, webhook.clone(), request).await.ok(),
+            Some(courier) => {
+                courier.ask_before_send(&check.owner, webhook.clone(), request).await.ok()
+            }
             None => None,
         };
         match answer.flatten().and_then(read_verdict) {

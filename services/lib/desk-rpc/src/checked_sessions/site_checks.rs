@@ -1,21 +1,26 @@
 //! Keeps the checks of those sites that have one in memory, and loads them when they change. A message
 //! must not wait for the desk, so the last known checks apply while it is away.
+//!
+//! The platform's check applies to all sites. It comes second, so that a seller's receiver cannot write
+//! into a message what the platform forbids.
 
-use crate::desk::Desk;
+use crate::desk::{Desk, find_platform};
 use frontdesk_conversation::content::payment_cards::MaskCardNumbers as _;
 use frontdesk_conversation::message_check::MessageRules;
 use frontdesk_conversation::{Command, CommandEnvelope};
+use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Audience;
 use frontdesk_desk_core::integrations::webhooks::WebhookConfig;
 use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_rpc::ApiError;
-use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
-use parking_lot::RwLock;
-use std::collections::BTreeMap;
+use frontdesk_runtime::changes::{ChangedSites, KnownCopy, LoadedCopies, SiteCopies};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 pub(super) struct SiteCheck {
+    /// The site, or the platform.
+    pub(super) owner: SiteId,
     rules: MessageRules,
     pub(super) webhook: Option<WebhookConfig>,
     checks_customers: bool,
@@ -29,6 +34,7 @@ impl SiteCheck {
             return None;
         }
         Some(Arc::new(Self {
+            owner: site.id.clone(),
             rules: MessageRules::new(&site.message_checks),
             webhook: site.active_before_send_webhook().cloned(),
             checks_customers,
@@ -55,30 +61,36 @@ impl SiteCheck {
     }
 }
 
-pub(super) enum KnownCheck {
-    NotLoaded,
-    Absent,
-    Present(Arc<SiteCheck>),
-}
+/// The checks that a message has still to pass, in their order.
+pub(super) type CheckChain = VecDeque<Arc<SiteCheck>>;
 
 pub(super) struct SiteChecks {
     desk: Arc<dyn Desk>,
-    /// `None` until the first load.
-    by_site: RwLock<Option<BTreeMap<SiteId, Arc<SiteCheck>>>>,
+    platform: SiteId,
+    by_site: Arc<SiteCopies<Arc<SiteCheck>>>,
 }
 
 impl SiteChecks {
     pub(super) fn new(desk: Arc<dyn Desk>) -> Self {
-        Self { desk, by_site: RwLock::default() }
+        Self { desk, platform: SiteId::platform(), by_site: Arc::new(SiteCopies::not_loaded()) }
     }
 
-    pub(super) fn find_known(&self, site: &SiteId) -> KnownCheck {
-        match &*self.by_site.read() {
-            None => KnownCheck::NotLoaded,
-            Some(checks) => {
-                checks.get(site).cloned().map_or(KnownCheck::Absent, KnownCheck::Present)
+    /// `None` if this process has not loaded them yet.
+    pub(super) fn find_known(&self, site: &SiteId) -> Option<CheckChain> {
+        let mut owners = [Some(site), None];
+        if frontdesk_rpc::is_format_active(DataFormat::SECOND) {
+            owners[1] = Some(&self.platform);
+        }
+
+        let mut chain = CheckChain::new();
+        for owner in owners.into_iter().flatten() {
+            match self.by_site.find_or_request(owner) {
+                KnownCopy::NotLoaded => return None,
+                KnownCopy::Absent => {}
+                KnownCopy::Present(check) => chain.push_back(check),
             }
         }
+        Some(chain)
     }
 
     /// For a command that comes before the first load. One without words needs no settings.
@@ -86,33 +98,29 @@ impl SiteChecks {
         &self,
         site: &SiteId,
         envelope: &mut CommandEnvelope,
-    ) -> Result<Option<Arc<SiteCheck>>, ApiError> {
+    ) -> Result<CheckChain, ApiError> {
         let is_draft = matches!(envelope.command, Command::Typing { text: Some(_), .. });
         if !is_draft && envelope.find_message_to_check().is_none() {
-            return Ok(None);
+            return Ok(CheckChain::new());
         }
-        let config = self.desk.find_site_config(site).await?;
-        Ok(config.and_then(|config| SiteCheck::of_site(&config)))
+
+        let configs = [self.desk.find_site_config(site).await?, find_platform(&*self.desk).await?];
+        Ok(configs.iter().flatten().filter_map(|config| SiteCheck::of_site(config)).collect())
     }
 
     /// Runs until it is aborted.
     pub(super) async fn follow(self: Arc<Self>) {
-        let mut watch =
-            ChangeWatch::new(self.desk.change_feed(), &[ChangeTopic::Settings]).with_first_load();
+        let mut loader = self.by_site.begin_loading(self.desk.change_feed());
         loop {
-            let changed = watch.changed_sites().await;
-            let loaded = self.desk.load_changed_sites(&changed).await;
-            watch.confirm_or_retry(loaded.map(|sites| self.replace_checks(&changed, &sites)));
+            loader.load_next(|changed| self.load_checks(changed)).await;
         }
     }
 
-    fn replace_checks(&self, changed: &ChangedSites, sites: &[Arc<SiteConfig>]) {
-        let to_entry = |site: &Arc<SiteConfig>| Some((site.id.clone(), SiteCheck::of_site(site)?));
-        let new_checks = Vec::from_iter(sites.iter().filter_map(to_entry));
-
-        let mut by_site = self.by_site.write();
-        let checks = by_site.get_or_insert_default();
-        checks.retain(|site, _| !changed.contains(site));
-        checks.extend(new_checks);
+    async fn load_checks(
+        &self,
+        changed: ChangedSites,
+    ) -> Result<LoadedCopies<Arc<SiteCheck>>, ApiError> {
+        let sites = self.desk.load_changed_sites(&changed).await?;
+        Ok(sites.iter().map(|site| (site.id.clone(), SiteCheck::of_site(site))).collect())
     }
 }

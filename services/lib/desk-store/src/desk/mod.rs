@@ -22,6 +22,7 @@
 //! The store does not validate values. Text with NUL must be stored as JSON, because PostgreSQL
 //! rejects it. A search for such text finds nothing.
 
+mod buyers;
 mod change_attempts;
 mod changes;
 mod companies;
@@ -71,7 +72,7 @@ pub use keyring::{
 pub use personal_data_catalog::PersonalDataCatalog;
 pub use reports::{MERGED_SHARES, ReportShare, StalePeriod};
 pub use sent_emails::SentEmailRecord;
-pub use sites::Versioned;
+pub use sites::{PageOfSites, Versioned};
 pub use statement::Statement;
 pub use table_list::DeskTable;
 pub use text_places::{FoundText, MAX_FOUND_TEXTS};
@@ -95,6 +96,7 @@ pub(crate) const SHARED_TABLES: &[FeatureTables] = &[
     companies::TABLES,
     deletions::TABLES,
     devices::TABLES,
+    buyers::TABLES,
     health::TABLES,
     inbox::TABLES,
     reports::TABLES,

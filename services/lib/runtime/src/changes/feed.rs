@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;
 use futures::future::{OptionFuture, join};
 use parking_lot::Mutex;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 use tokio::sync::watch;
 
@@ -58,13 +58,13 @@ struct LogProgress {
 pub(super) struct Revisions {
     pub(super) newest: FeedRevision,
     pub(super) last_gap: FeedRevision,
-    pub(super) topics: BTreeMap<ChangeTopic, TopicRevisions>,
+    topics: BTreeMap<ChangeTopic, TopicRevisions>,
 }
 
 #[derive(Default)]
-pub(super) struct TopicRevisions {
+struct TopicRevisions {
     newest: FeedRevision,
-    pub(super) sites: BTreeMap<SiteId, FeedRevision>,
+    sites: BTreeMap<SiteId, FeedRevision>,
 }
 
 impl Revisions {
@@ -78,6 +78,16 @@ impl Revisions {
             site.map_or(Some(topic.newest), |site| topic.sites.get(site).copied())
         });
         changes.fold(self.last_gap, Ord::max)
+    }
+
+    pub(super) fn list_sites_changed_after(
+        &self,
+        revision: Option<FeedRevision>,
+        topics: &[ChangeTopic],
+    ) -> BTreeSet<SiteId> {
+        let topics = topics.iter().filter_map(|topic| self.topics.get(topic));
+        let sites = topics.flat_map(|topic| &topic.sites).filter(|(_, at)| Some(**at) > revision);
+        sites.map(|(site, _)| site.clone()).collect()
     }
 }
 
@@ -173,6 +183,15 @@ impl ChangeFeed {
     /// Without a site, it is the last change of any site.
     pub fn last_change(&self, site: Option<&SiteId>, topics: &[ChangeTopic]) -> FeedRevision {
         self.0.revisions.borrow().last_change(site, topics)
+    }
+
+    /// Leaves out the changes that a gap may have hidden.
+    pub fn list_sites_changed_after(
+        &self,
+        revision: FeedRevision,
+        topics: &[ChangeTopic],
+    ) -> BTreeSet<SiteId> {
+        self.0.revisions.borrow().list_sites_changed_after(Some(revision), topics)
     }
 
     pub(super) fn add_reader(&self, reader: FeedReader) {

@@ -30,6 +30,7 @@
 
 mod cache;
 mod feed;
+mod site_copies;
 mod spread;
 #[cfg(test)]
 mod tests;
@@ -37,6 +38,7 @@ mod watch;
 
 pub use cache::{ChangeCache, MAX_CACHED_AGE};
 pub use feed::{ChangeFeed, ChangePeers, FeedRevision, HasChangeFeed};
+pub use site_copies::{CopyLoader, KnownCopy, LoadedCopies, MAX_PRELOADED_SITES, SiteCopies};
 pub use spread::{MAX_SPREAD_WAIT, Spread};
 pub use watch::{ChangeWatch, ChangedSites};
 

@@ -74,9 +74,7 @@ impl ChangeWatch {
             return ChangedSites::All;
         }
 
-        let topics = self.topics.iter().filter_map(|topic| revisions.topics.get(topic));
-        let sites = topics.flat_map(|topic| &topic.sites).filter(|(_, at)| is_new(**at));
-        ChangedSites::Only(sites.map(|(site, _)| site.clone()).collect())
+        ChangedSites::Only(revisions.list_sites_changed_after(applied, self.topics))
     }
 
     /// The reported changes are in force.

@@ -30,6 +30,9 @@ declare_metrics! {
     GATEWAY_SLOWED_QUERIES: Counter = "frontdesk_gateway_slowed_queries_total";
     /// Connections closed by the gateway, by reason.
     GATEWAY_CLOSES: Counter = "frontdesk_gateway_closes_total", labels [CLOSE_REASON];
+    /// Requests of the last minute, also rejected ones, for the ten busiest sites of this gateway.
+    GATEWAY_BUSIEST_SITE_REQUESTS: Gauge =
+        "frontdesk_gateway_busiest_site_requests", labels [BUSY_SITE];
     /// Sign-in attempts of agents and supervisors at the gateway, by result. limited: too many
     /// attempts.
     GATEWAY_SIGN_INS: Counter =

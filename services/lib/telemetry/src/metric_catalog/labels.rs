@@ -68,6 +68,7 @@ declare_labels! {
     CROSSED_NETWORK: "network" = &["yes", "no"];
     SQL_STATEMENT: "statement" = &[];
     SQL_POOL: "pool" = &[];
+    BUSY_SITE: "site" = &[];
     WORK_CAUSE: "cause" = crate::work_cause::WorkCause::VARIANTS;
     OPERATION_OUTCOME: "outcome" = crate::operation_outcome::OperationOutcome::VARIANTS;
     SLO: "slo" = crate::slo::Slo::VARIANTS;

@@ -11,7 +11,8 @@ use crate::shared::operator_identity::current_operator;
 use frontdesk_core::ids::AuditId;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_desk_core::access::audit::{AuditAction, AuditEntry, MAX_SUBJECT_BYTES};
-use frontdesk_desk_rpc::desk::Desk;
+use frontdesk_desk_core::sites::configuration::site_marks::SiteMark;
+use frontdesk_desk_rpc::desk::{Desk, list_sites_including};
 use frontdesk_desk_rpc::remote_desk::RemoteDesk;
 use frontdesk_presence_core::NodeRole;
 use frontdesk_rpc::ApiError;
@@ -72,7 +73,8 @@ pub(super) async fn write_audit_entry_per_site(
     details["certificate"] =
         client_certificate_subject(connection).map_or(Value::Null, Value::String);
 
-    for site in desk.list_site_configs().await? {
+    let sites = list_sites_including(desk, vec![SiteMark::Own]).await?;
+    for site in sites.iter().filter(|site| !site.belongs_to_seller()) {
         let entry = AuditEntry {
             id: AuditId::from_uuid(Uuid::now_v7()),
             site: site.id.clone(),

@@ -10,6 +10,7 @@ use crate::settings::{FrontdeskSettings, SettingsError, load_settings, load_sett
 use crate::shared::operator_identity::current_operator;
 use crate::shared::private_folder::reject_root_in_foreign_folder;
 use frontdesk_core::limits::is_load_test_site;
+use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_desk_core::team::health::DiskLossRisk;
 use frontdesk_desk_rpc::api_keys::encode_hex;
 use frontdesk_desk_rpc::desk::Desk as _;
@@ -20,6 +21,7 @@ use rustls::pki_types::DnsName;
 use serde::Serialize;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 const HTTPS_PORT: u16 = 443;
 
@@ -71,9 +73,11 @@ pub(crate) async fn run_serve(
     let desk = &server.roles.desk;
     let data = server.storage.folder.path();
     // A load test may create its site before anybody has used the set-up link.
-    if !desk.setup.is_set_up().await?
-        && desk.list_site_configs().await?.iter().any(|site| !is_load_test_site(&site.id))
-    {
+    // The operator's API needs no such link either.
+    let is_of_dev = |site: &Arc<SiteConfig>| {
+        !is_load_test_site(&site.id) && !site.id.is_platform() && !site.is_further_site
+    };
+    if !desk.setup.is_set_up().await? && desk.list_site_configs().await?.iter().any(is_of_dev) {
         return Err(SingleServerError::FolderOfOtherCommand(data.into(), "dev"));
     }
     desk.setup.set_up_from_settings(current_operator()).await?;

@@ -15,6 +15,7 @@ import { usePush } from "../team/push/use-push";
 import { t } from "../texts";
 
 const ProfileDialog = lazyComponent(() => import("../access/account/profile-dialog"));
+const SiteSwitcher = lazyComponent(() => import("../access/account/site-switcher"));
 const PushSwitches = lazyComponent(() => import("../team/push/push-switches"));
 
 export function AgentStatusMenu() {
@@ -76,6 +77,9 @@ export function AgentStatusMenu() {
               />
               <PushSwitches />
               <LanguageChooser />
+              {store.session.claims.basis?.platform_sign_in && (
+                <SiteSwitcher session={store.session} />
+              )}
             </div>
             <hr />
             {actions.map(({ id, title, Icon, run }) => (

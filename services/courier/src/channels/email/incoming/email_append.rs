@@ -17,7 +17,7 @@ use frontdesk_conversation::{
 };
 use frontdesk_conversation_rpc::api::sessions::ConversationFilter;
 use frontdesk_core::ids::{AttachmentId, ConversationId, VisitorId};
-use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::limits::Resource;
 use frontdesk_core::shortened::Shortened;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::sites::configuration::AttachmentRecord;
@@ -134,7 +134,7 @@ impl EmailReceiver {
         }
 
         // The source holds all the rest. It counts afterwards, so a failing store uses up no budget.
-        let requester = Requester::of_email(site.id.clone()).with_person(spender.as_uuid());
+        let requester = site.remote_requester().with_person(spender.as_uuid());
         let bytes = email.original.len() as u64;
         self.choose_budgets(email).spend_budget_afterwards(
             Resource::UploadBytes,

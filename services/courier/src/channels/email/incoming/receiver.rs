@@ -24,6 +24,7 @@ use frontdesk_conversation::{ConversationSummary, SenderCheck};
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::{BlockReach, WriteAttempt};
 use frontdesk_core::limits::{LimitScope, Requester, Resource};
+use frontdesk_core::rejection::SITE_SUSPENDED;
 use frontdesk_core::visitor_ids::{derive_visitor_id, email_visitor_id};
 use frontdesk_desk_core::sites::configuration::SiteConfig;
 use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
@@ -78,7 +79,7 @@ impl EmailReceiver {
             None => self.find_addressed_site(email, &threads).await?,
         };
 
-        let Some(site) = site else {
+        let Some(site) = site.filter(|site| !site.id.is_platform()) else {
             return match email.author {
                 EmailAuthor::AutomaticReply | EmailAuthor::MailServer => Ok(EmailReceipt::Robot),
                 _ => {
@@ -87,6 +88,11 @@ impl EmailReceiver {
                 }
             };
         };
+
+        if site.terms.is_suspended {
+            let suspension = ApiError::unavailable(SITE_SUSPENDED);
+            return Err(ReceiveError::SiteLimit(site.id.clone(), suspension));
+        }
 
         threads.retain(|thread| thread.summary.site == site.id);
         email.identify_sender(&site.email, &threads, server);
@@ -325,7 +331,7 @@ impl EmailReceiver {
 
         let PersonalEmail { site, email, .. } = *personal;
         let spender = personal.budget_id(thread.map(|thread| thread.summary.id));
-        let requester = Requester::of_email(site.id.clone()).with_person(spender.as_uuid());
+        let requester = site.remote_requester().with_person(spender.as_uuid());
         let budgets = self.choose_budgets(email);
         // The email waits as a whole, because it would otherwise lose its files.
         let mut room = Ok(());

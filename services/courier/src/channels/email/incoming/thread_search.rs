@@ -13,6 +13,8 @@ use frontdesk_conversation::content::email_address::EmailAddress;
 use frontdesk_conversation::tickets::ConversationReference;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_desk_core::sites::configuration::SiteConfig;
+use frontdesk_desk_core::sites::configuration::site_marks::SiteMark;
+use frontdesk_desk_rpc::desk::list_sites_including;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
@@ -147,8 +149,17 @@ impl EmailReceiver {
         email: &ParsedEmail,
         signed_threads: &[FoundThread],
     ) -> Result<Option<Arc<SiteConfig>>, ApiError> {
-        let sites = self.context.desk.list_site_configs().await?;
+        let desk = &*self.context.desk;
+        let addresses = email.recipients.iter().chain(&self.mailbox_address);
+        let mut sites =
+            list_sites_including(desk, addresses.map(SiteMark::of_address).collect()).await?;
         let sites_of_threads: Vec<_> = signed_threads.iter().map(|t| &t.summary.site).collect();
+        for id in &sites_of_threads {
+            if sites.iter().all(|site| site.id != **id) {
+                sites.extend(desk.find_site_config(id).await?);
+            }
+        }
+
         let site = choose_site_by_envelope_first(&sites, email, &sites_of_threads);
         let mailbox = self.mailbox_address.as_ref();
         let site = site.or_else(|| choose_mailbox_owner(&sites, &email.recipients, mailbox));
@@ -170,10 +181,11 @@ impl EmailReceiver {
         &self,
         email: &ParsedEmail,
     ) -> Result<Vec<SiteId>, ApiError> {
-        let mut sites = self.context.desk.list_site_configs().await?;
-
         let recipients = email.recipients.iter().chain(&self.mailbox_address);
         let domains = Vec::from_iter(recipients.map(EmailAddress::domain));
+        let marks = domains.iter().map(|domain| SiteMark::EmailDomain((*domain).to_owned()));
+
+        let mut sites = list_sites_including(&*self.context.desk, marks.collect()).await?;
         sites.retain(|site| {
             site.email.addresses.iter().any(|own| domains.contains(&own.address.domain()))
         });

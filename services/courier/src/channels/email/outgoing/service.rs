@@ -15,7 +15,9 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::rejection;
 use frontdesk_desk_core::channels::email::EmailAddressHash;
 use frontdesk_desk_core::sites::configuration::SiteConfig;
+use frontdesk_desk_core::sites::configuration::site_marks::SiteMark;
 use frontdesk_desk_core::team::health::HealthEntry;
+use frontdesk_desk_rpc::desk::list_sites_including;
 use frontdesk_desk_rpc::outgoing_email::{
     DevEmail, DevEmailDraft, OutgoingEmail, PasswordLinkEmail, SensitiveCall,
 };
@@ -122,7 +124,8 @@ impl OutgoingEmailService {
             return Ok(true);
         }
 
-        let sites = self.mailer.context.desk.list_site_configs().await?;
+        let desk = &*self.mailer.context.desk;
+        let sites = list_sites_including(desk, vec![SiteMark::SendingMailbox]).await?;
         Ok(sites.iter().any(|site| site.first_sending_mailbox().is_some()))
     }
 

@@ -4,6 +4,7 @@
 mod actions;
 mod agents;
 mod conditions;
+mod platform;
 mod queues;
 mod references;
 mod rules;
@@ -36,6 +37,10 @@ pub(super) fn check_across_fields(
     let site = &document.site;
     if site.queues.is_empty() {
         return problems.reject("queues", problem::no_queues());
+    }
+
+    if site.id.is_platform() {
+        platform::check_platform(problems, document, base.site);
     }
 
     check_queue_exists(problems, "default_queue", &site.default_queue, site);
@@ -129,6 +134,7 @@ fn check_webhook(problems: &mut Problems, webhook: &WebhookConfig, site: &SiteCo
         ("events", !webhook.events.is_empty(), format == WebhookFormat::Events),
         ("only_from_rules", webhook.only_from_rules, format.gets_events()),
         ("only_unread_after", webhook.only_unread_after.is_some(), format == WebhookFormat::Events),
+        ("in_batches", webhook.in_batches, format == WebhookFormat::Events),
         ("from", !webhook.from.is_both(), format == WebhookFormat::BeforeSend),
         ("allow_when_down", webhook.allow_when_down, format == WebhookFormat::BeforeSend),
     ] {

@@ -4,6 +4,10 @@ use crate::sites::configuration::outcome::DocumentSource;
 use crate::sites::configuration::taken_addresses::TakenEmailAddresses;
 use frontdesk_desk_core::sites::configuration::{AgentAccount, SiteConfig};
 
+/// The only parts of the platform's document that can change.
+pub(crate) const SETTINGS_OF_PLATFORM: [&str; 6] =
+    ["identity", "keep_card_numbers", "message_checks", "origins", "title", "webhooks"];
+
 /// The state to which a document is applied.
 pub(crate) struct DocumentBase<'b> {
     pub(crate) site: &'b SiteConfig,

@@ -26,8 +26,8 @@ const SETTINGS_THAT_OPEN_NOTHING: &str = "actions.answer actions.arguments.choic
     email.only_sender_address email.sender_address email.sender_name email.templates
     email.unread_after fields help_centre languages next_format outdated_translations priorities
     questions queues retention routes rules.after rules.do rules.every rules.name rules.on
-    rules.variants rules.when scorecards skill_titles title webhooks.agreed webhooks.name
-    webhooks.title weekly_reviews widget.color widget.goals widget.hide_microphone
+    rules.variants rules.when scorecards skill_titles title webhooks.agreed webhooks.in_batches
+    webhooks.name webhooks.title weekly_reviews widget.color widget.goals widget.hide_microphone
     widget.hide_reply_time widget.logo widget.position widget.team_picture widget.texts widget.theme
     agents.queues edit_within message_checks.explanation message_checks.name";
 

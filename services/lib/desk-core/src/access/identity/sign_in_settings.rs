@@ -31,6 +31,10 @@ pub struct SignInSettings {
     pub last_api_key_id: ApiKeyId,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub bots_with_revoked_keys: BTreeSet<AgentId>,
+    /// Only in the platform's record: the hash of each key that `desk.operator_key` has had, so that
+    /// a process with old settings cannot bring a replaced or revoked key back.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub keys_from_settings: Vec<[u8; 32]>,
 }
 
 impl SignInSettings {

@@ -84,6 +84,10 @@ pub struct WebhookConfig {
     #[serde(default, with = "OptionalDuration")]
     #[schemars(extend("x-range" = ["1s", "1day"]))]
     pub only_unread_after: Option<Millis>,
+    /// One request brings up to 100 events. They wait up to a tenth of a second for each other.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(extend("default" = false))]
+    pub in_batches: bool,
     /// For `before_send`: the side whose messages it checks.
     #[serde(default, skip_serializing_if = "CheckedSenders::is_both")]
     #[schemars(extend("default" = "both"))]

@@ -2,7 +2,8 @@
 //!
 //! The operator's mail servers send and receive for all sites, and they cannot tell which site an
 //! email is from. A site that could choose any address would send as `security@bank.example`, with
-//! the operator's reputation. So the operator grants domains to each site.
+//! the operator's reputation. So the operator grants domains to each site, in the settings or
+//! through the operator's API.
 //!
 //! The first site of an installation is the operator's own, and needs no grant. That spares a desk
 //! with one site a step, and its email does not stop when a second site is created.
@@ -22,12 +23,10 @@ pub struct DomainGrant {
     pub domain: String,
 }
 
-impl DomainGrant {
-    fn covers(&self, domain: &str) -> bool {
-        let domain = domain.to_ascii_lowercase();
-        let rest = domain.strip_suffix(self.domain.to_ascii_lowercase().as_str());
-        rest.is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
-    }
+fn is_within_domain(domain: &str, granted: &str) -> bool {
+    let domain = domain.to_ascii_lowercase();
+    let rest = domain.strip_suffix(granted.to_ascii_lowercase().as_str());
+    rest.is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,10 +39,13 @@ pub enum DomainRight {
 
 impl SiteConfig {
     pub fn right_to_domain(&self, domain: &str, grants: &[DomainGrant]) -> DomainRight {
-        if grants.iter().any(|grant| grant.site == self.id && grant.covers(domain)) {
+        let covers = |granted: &String| is_within_domain(domain, granted);
+        if self.terms.granted_domains.iter().any(covers)
+            || grants.iter().any(|grant| grant.site == self.id && covers(&grant.domain))
+        {
             DomainRight::Granted
         } else if self.is_further_site
-            || grants.iter().any(|grant| grant.site == self.id || grant.covers(domain))
+            || grants.iter().any(|grant| grant.site == self.id || covers(&grant.domain))
         {
             DomainRight::Denied
         } else {

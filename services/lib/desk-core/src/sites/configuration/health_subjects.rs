@@ -16,6 +16,7 @@ impl SiteConfig {
         let webhook = self.webhooks.iter().find(|webhook| webhook.id.as_str() == name);
         match subject.kind {
             _ if subject.site.as_ref().is_some_and(|site| *site != self.id) => false,
+            _ if subject.site.is_none() && self.belongs_to_seller() => false,
             // Only the operator can place an email that points to no site.
             HealthKind::UnplacedEmail => subject.site.is_some(),
             HealthKind::Mailbox | HealthKind::MailServer if name.contains('@') => {

@@ -7,10 +7,12 @@ mod health_subjects;
 mod help_centre;
 pub mod history;
 mod lost_secrets;
+pub mod operator_terms;
 pub mod privacy;
 pub mod queue_limit;
 pub mod schema;
 mod secrets_for_undo;
+pub mod site_marks;
 pub mod widget;
 pub mod widget_home;
 
@@ -29,6 +31,7 @@ use crate::knowledge::actions::{ActionConfig, SiteAction};
 use crate::knowledge::models::ModelSettings;
 use crate::reports::reviews::ScorecardConfig;
 use crate::sites::configuration::agents::AgentSettings;
+use crate::sites::configuration::operator_terms::OperatorTerms;
 use crate::sites::configuration::privacy::PrivacySettings;
 use crate::sites::configuration::widget::WidgetSettings;
 use crate::team::push::PushKey;
@@ -44,6 +47,7 @@ use frontdesk_conversation::tickets::TicketSettings;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AttachmentId, CalendarId, ConversationId, QueueId, SiteId};
 use frontdesk_core::language::Language;
+use frontdesk_core::limits::Requester;
 use frontdesk_core::principal::Audience;
 use frontdesk_core::protocol_limits::MAX_SNOOZE_TIME;
 use frontdesk_core::setting_schema::{DurationOrNever, Format, MapKeys};
@@ -105,6 +109,9 @@ pub struct SiteConfig {
     #[schemars(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_further_site: bool,
+    #[schemars(skip)]
+    #[serde(skip_serializing_if = "OperatorTerms::is_empty")]
+    pub terms: OperatorTerms,
     /// Follows from the accounts, which the engine does not know. A transaction that changes an
     /// account's rights also stores the site, after `update_reply_limits`.
     #[schemars(skip)]
@@ -216,6 +223,7 @@ impl Default for SiteConfig {
             removed_addresses: BTreeMap::new(),
             secrets_for_undo: SecretsForUndo::default(),
             is_further_site: false,
+            terms: OperatorTerms::default(),
             reply_limits: ReplyLimits::new(),
             title: String::new(),
             languages: Vec::new(),
@@ -249,6 +257,17 @@ impl Default for SiteConfig {
 }
 
 impl SiteConfig {
+    /// Whether the operator's API has created the site. Its staff are then the platform's
+    /// customers, and the installation's own problems are none of their business.
+    pub fn belongs_to_seller(&self) -> bool {
+        self.terms.creation_digest.is_some()
+    }
+
+    /// The sender of something that reaches the site without a known network, such as an email.
+    pub fn remote_requester(&self) -> Requester {
+        Requester::of_email(self.id.clone()).with_site_limits(&self.terms.limits)
+    }
+
     /// The oldest format that has all settings which this site uses.
     pub fn needed_format(&self) -> DataFormat {
         #[cfg(feature = "next-format")]
@@ -258,6 +277,12 @@ impl SiteConfig {
         if self.rules.assistant.answers_without_proof
             || self.edit_within != DEFAULT_EDIT_TIME
             || self.queues.iter().any(|queue| queue.messaging)
+        {
+            return DataFormat::SECOND;
+        }
+        if self.id.is_platform()
+            || !self.terms.is_empty()
+            || self.webhooks.iter().any(|hook| hook.in_batches)
         {
             return DataFormat::SECOND;
         }
@@ -304,6 +329,7 @@ impl SiteConfig {
         (self.id, self.widget_key) = (current.id.clone(), current.widget_key.clone());
         (self.sign_in, self.push_key) = (current.sign_in.clone(), current.push_key.clone());
         self.is_further_site = current.is_further_site;
+        self.terms = current.terms.clone();
         self.secrets_for_undo = current.secrets_for_undo.without_expired(now);
         self.models = current.models.clone();
         self.app_push = current.app_push.clone();
@@ -364,7 +390,8 @@ impl SiteConfig {
             tickets: self.tickets.clone(),
             away_after_missed: self.away_after_missed,
             keep_card_numbers: self.privacy.keep_card_numbers,
-            pushes_to_apps: self.app_push.connected_since().is_some(),
+            // The engine does not know whether the platform has an app.
+            pushes_to_apps: self.app_push.connected_since().is_some() || self.belongs_to_seller(),
             reply_limits,
         }
     }

@@ -244,6 +244,28 @@ impl DeskDatabase {
         );
         self.fetch_all(select, read_health_entry).await
     }
+
+    /// Also has the entries of the installation itself.
+    pub async fn list_health_of_sites<'a>(
+        &self,
+        sites: impl Iterator<Item = &'a SiteId>,
+    ) -> StoreResult<Vec<HealthEntry>> {
+        let select = sql!(
+            "SELECT {COLUMNS}, {SCHEDULE}, {EXPIRY} FROM health_entries WHERE scope = ANY($1)
+            ORDER BY scope, kind, name",
+            super::as_list(sites.map(SiteId::as_str).chain([""]))
+        );
+        self.fetch_all(select, read_health_entry).await
+    }
+
+    /// The entries that fail, or that may come to need attention without a further report.
+    pub async fn list_troubled_health(&self) -> StoreResult<Vec<HealthEntry>> {
+        let select = sql!(
+            "SELECT {COLUMNS}, {SCHEDULE}, {EXPIRY} FROM health_entries
+            WHERE failures > 0 OR next_due_at IS NOT NULL OR expires_at IS NOT NULL"
+        );
+        self.fetch_all(select, read_health_entry).await
+    }
 }
 
 fn scope_of(subject: &HealthSubject) -> &str {

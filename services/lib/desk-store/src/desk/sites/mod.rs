@@ -11,14 +11,25 @@ use crate::sql;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::sites::configuration::SiteConfig;
-use frontdesk_runtime::changes::{ChangeTopic, ChangedSites};
+use frontdesk_desk_core::sites::configuration::site_marks::SiteMark;
+use frontdesk_runtime::changes::{ChangeTopic, ChangedSites, MAX_PRELOADED_SITES};
 use std::collections::BTreeSet;
 
-pub(super) const TABLES: FeatureTables =
-    FeatureTables { schema: Some(frontdesk_store::schema!("sites")), personal_data: &[] };
+pub(super) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(frontdesk_store::schema!(
+        "sites",
+        "2-add-marks.sql" => DataFormat::FIRST,
+        "3-index-unmarked-sites.sql" => DataFormat::FIRST,
+        "4-index-marks-by-site.sql" => DataFormat::FIRST
+    )),
+    personal_data: &[],
+};
 
 /// A site that is being deleted still has its row, and no reader may find it.
 const LIVE_SITES: &str = "sites WHERE id NOT IN (SELECT id FROM deleted_sites)";
+/// The sites that may have one of the marks `$1`.
+const HAS_MARK: &str = "id IN (SELECT site FROM site_marks WHERE mark = ANY($1)
+    UNION SELECT id FROM sites WHERE marked_version <> version)";
 
 /// A value and its version.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,10 +39,62 @@ pub struct Versioned<T> {
     pub value: T,
 }
 
+pub struct PageOfSites {
+    pub sites: Vec<SiteConfig>,
+    /// `None` on the last page.
+    pub next_after: Option<SiteId>,
+}
+
 impl DeskDatabase {
+    /// An installation may have very many, so no start and no regular work may call this.
     pub async fn list_sites(&self) -> StoreResult<Vec<Versioned<SiteConfig>>> {
         self.fetch_all(sql!("SELECT version, settings FROM {LIVE_SITES} ORDER BY id"), read_site)
             .await
+    }
+
+    pub async fn list_first_sites(&self) -> StoreResult<Vec<Versioned<SiteConfig>>> {
+        let select = sql!(
+            "SELECT version, settings FROM {LIVE_SITES} ORDER BY id LIMIT {MAX_PRELOADED_SITES}"
+        );
+        self.fetch_all(select, read_site).await
+    }
+
+    /// Leaves out the platform's record.
+    pub async fn list_page_of_sites(
+        &self,
+        after: Option<&SiteId>,
+        limit: u32,
+    ) -> StoreResult<PageOfSites> {
+        let select = sql!(
+            "SELECT settings FROM {LIVE_SITES} AND id > $1 AND id <> $2 ORDER BY id LIMIT $3",
+            after.map_or("", SiteId::as_str),
+            SiteId::platform(),
+            limit + 1,
+        );
+        let mut sites: Vec<SiteConfig> = self.fetch_all(select, Row::read_json).await?;
+
+        let mut next_after = None;
+        if sites.len() > limit as usize {
+            sites.pop();
+            next_after = sites.last().map(|last| last.id.clone());
+        }
+        Ok(PageOfSites { sites, next_after })
+    }
+
+    /// The first ones that have one of the marks, and perhaps others.
+    pub async fn list_marked_sites(&self, marks: &[SiteMark]) -> StoreResult<Vec<SiteConfig>> {
+        let select = sql!(
+            "SELECT settings FROM {LIVE_SITES} AND {HAS_MARK} LIMIT {MAX_PRELOADED_SITES}",
+            as_list(marks.iter().map(ToString::to_string))
+        );
+        self.fetch_all(select, Row::read_json).await
+    }
+
+    /// All that have the mark, and perhaps others.
+    pub async fn list_marked_site_ids(&self, mark: &SiteMark) -> StoreResult<BTreeSet<SiteId>> {
+        let select =
+            sql!("SELECT id FROM {LIVE_SITES} AND {HAS_MARK}", as_list([mark.to_string()]));
+        Ok(self.fetch_all(select, Row::read).await?.into_iter().collect())
     }
 
     /// Leaves out deleted sites.
@@ -108,6 +171,7 @@ impl DeskDatabase {
         let put =
             put_site_statement(site, expected_version).changing(&site.id, ChangeTopic::Settings);
         other_changes.insert(0, put.or_taken("site key").or_missing("site"));
+        other_changes.extend(put_marks_statements(site));
         let rejection = match self.transaction(other_changes).await {
             Err(rejection @ (DeskStoreError::Missing("site") | DeskStoreError::Taken(_))) => {
                 rejection
@@ -138,8 +202,8 @@ fn put_site_statement(site: &SiteConfig, expected_version: u64) -> Statement {
     let format = site.needed_format().0;
     match expected_version {
         0 => sql!(
-            "INSERT INTO sites (id, version, key, settings, format)
-            SELECT $1::text, 1, $2::text, $3::text, $4::bigint
+            "INSERT INTO sites (id, version, marked_version, key, settings, format)
+            SELECT $1::text, 1, 1, $2::text, $3::text, $4::bigint
             WHERE NOT EXISTS (SELECT 1 FROM deleted_sites WHERE id = $1)
             ON CONFLICT (id) DO NOTHING",
             id,
@@ -148,7 +212,8 @@ fn put_site_statement(site: &SiteConfig, expected_version: u64) -> Statement {
             format,
         ),
         _ => sql!(
-            "UPDATE sites SET version = version + 1, key = $2, settings = $3, format = $5
+            "UPDATE sites SET version = version + 1, marked_version = version + 1, key = $2,
+                settings = $3, format = $5
             WHERE id = $1 AND version = $4 AND format <= $6",
             id,
             key,
@@ -158,6 +223,19 @@ fn put_site_statement(site: &SiteConfig, expected_version: u64) -> Statement {
             DataFormat::NEWEST.0,
         ),
     }
+}
+
+fn put_marks_statements(site: &SiteConfig) -> Vec<Statement> {
+    let mut statements = vec![sql!("DELETE FROM site_marks WHERE site = $1", site.id)];
+    let marks = site.list_marks();
+    if !marks.is_empty() {
+        statements.push(sql!(
+            "INSERT INTO site_marks (site, mark) SELECT $1::text, unnest($2::text[])",
+            site.id,
+            as_list(marks.iter().map(ToString::to_string))
+        ));
+    }
+    statements
 }
 
 fn read_site(row: &mut Row) -> StoreResult<Versioned<SiteConfig>> {

@@ -17,6 +17,7 @@ export function accountErrorText(error: unknown): string {
   if (error.reason === "wrong_password") return t("wrongOldPassword");
   if (error.reason === "weak_password") return t("weakPassword");
   if (error.reason === "password_expired") return t("passwordExpired");
+  if (error.reason === "site_suspended") return t("siteSuspended");
   if (isStaleVersion(error)) return requestErrorText(error);
   if (error.status === 429) return t("tooManyAttempts");
   if (error.status === 403) return t("notAllowed");

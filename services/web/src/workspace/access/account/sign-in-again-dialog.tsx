@@ -28,6 +28,12 @@ interface SignInAgainProps {
 export default function SignInAgainDialog(props: SignInAgainProps) {
   const [methods, setMethods] = useState<SignInMethods>();
   useEffect(() => void fetchSignInMethods().then(setMethods), []);
+  if (props.store.session.claims.basis?.platform_sign_in)
+    return (
+      <Dialog title={t("signInAgain")} close={props.close}>
+        <p>{t("signInAgainOnPlatform")}</p>
+      </Dialog>
+    );
   return methods ? <SignInAgainForm {...props} methods={methods} /> : null;
 }
 

@@ -168,6 +168,6 @@ function signInErrorText(error: unknown): string {
   const isRejected =
     error instanceof HttpError &&
     [401, 403].includes(error.status) &&
-    error.reason !== "password_expired";
+    !["password_expired", "site_suspended"].includes(error.reason ?? "");
   return isRejected ? t("wrongPassword") : accountErrorText(error);
 }

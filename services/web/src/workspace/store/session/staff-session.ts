@@ -100,6 +100,12 @@ export class StaffSession extends ObservableStore implements TokenSource {
     await callApi(old, "EndOwnSignIn", { signInId: "current" }).catch(() => undefined);
   }
 
+  /** Like `replaceSignIn`, and shows the other site's workspace in all tabs. */
+  async continueInOtherSite(token: Token): Promise<void> {
+    await this.replaceSignIn(token);
+    this.notifyChange();
+  }
+
   /** Sets a password with the link of an invitation or a reset. Rejects with `HttpError`. */
   async signInWithLink(email: string, request: ApiRequest<"UsePasswordLink">): Promise<Token> {
     return this.#rememberSignIn(

@@ -11,6 +11,7 @@ const decodeClaims = messageDecoder({
   role: decodeString,
   iat: decodeDouble,
   exp: decodeDouble,
+  basis: messageDecoder({ platform_sign_in: decodeDouble }),
 });
 
 /** Only for display: the server checks the token with each call. */

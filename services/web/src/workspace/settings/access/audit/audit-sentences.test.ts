@@ -11,12 +11,17 @@ const declarations = import.meta.glob<string>(
   { eager: true, query: "?raw", import: "default" },
 );
 
+/** Only the platform's log has these, and no workspace shows that log. */
+const ACTIONS_OF_PLATFORM = `add_buyer call_in_site create_sign_in_link create_site erase_buyer
+  list_sites list_usage read_in_site read_platform read_site resume_site set_platform_id
+  set_site_grants set_site_limits suspend_site`.split(/\s+/);
+
 it("has a sentence of its own for each action of the schema and of the server's registry", () => {
   const sources = Object.values(declarations).join("\n");
   const declared = [...sources.matchAll(/(?:action: |Self::new\()"(\w+)"/g)].map(
     ([, name]) => name,
   );
-  expect(AUDIT_ACTIONS.toSorted()).toEqual([...new Set(declared)].sort());
+  expect([...AUDIT_ACTIONS, ...ACTIONS_OF_PLATFORM].sort()).toEqual([...new Set(declared)].sort());
 
   const sentences = AUDIT_ACTIONS.map(describeAction);
   expect(sentences.filter((sentence) => /[{}_]|undefined|false/.test(sentence))).toEqual([]);

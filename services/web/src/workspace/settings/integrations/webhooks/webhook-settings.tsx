@@ -45,6 +45,7 @@ export function WebhookSettings({ webhook, index, eventTypes }: WebhookSettingsP
         {...document.bind<string>(["webhooks", index, "url"])}
       />
       {format === "events" && <EventSettings {...{ webhook, index, eventTypes }} />}
+      {format === "events" && <Setting path={["webhooks", index, "in_batches"]} />}
       {format === "mailchimp" && <MailchimpSettings index={index} />}
       {format === "before_send" && (
         <>

@@ -1,0 +1,1 @@
+CREATE INDEX unfinished_replays ON subscriptions (site) WHERE replay_from IS NOT NULL;

@@ -1,0 +1,1 @@
+CREATE INDEX attachments_of_site ON attachments (site, created_at);

@@ -1,0 +1,1 @@
+CREATE INDEX unmarked_sites ON sites (id) WHERE marked_version <> version;

@@ -1,0 +1,1 @@
+CREATE INDEX marks_of_site ON site_marks (site);
