@@ -1,6 +1,7 @@
 // Tests an app's client in the orders of events that a real server produces only by chance.
 
 import { beforeEach, describe, expect, it, vi } from "vitest";
+import type { Warning } from "./frontdesk-types.js";
 import type { CustomerInbox } from "./generated/schema.js";
 import { FrontdeskApp } from "./index.js";
 import { acceptClient, FakeChatServer } from "./testing/fake-chat-server.js";
@@ -144,6 +145,73 @@ describe("a thread", () => {
     await reply("getHistory", { history: { events: [event(2, { message: { text: "Secret" } })] } });
 
     expect(thread.messages.map(({ text, removed }) => removed || text)).toEqual([true, "New"]);
+  });
+});
+
+describe("a thread in a seller's site", () => {
+  const options = { siteKey: "pk_tea", key: "order:1" };
+  const listSiteKeys = () => site.tokenRequests.map((request) => request.siteKey);
+  const storedText = () => JSON.stringify([...site.storage.items]);
+
+  async function writeWithoutNetwork(): Promise<FrontdeskApp> {
+    const app = await createApp();
+    (await app.openThread(options)).send("Oolong?");
+    await settle();
+    return app;
+  }
+
+  it("sends its unsent message after a restart, and then leaves nothing behind", async () => {
+    (await writeWithoutNetwork()).close();
+    expect(listSiteKeys()).toEqual(["pk", "pk_tea"]);
+
+    await createApp();
+    await accept();
+    await accept();
+    const frame = server.lastSocket.takeFrame("start");
+    expect(frame.start).toMatchObject({ key: "order:1", firstMessage: { text: "Oolong?" } });
+    expect(frame.start).not.toHaveProperty("siteKey");
+    await vi.advanceTimersByTimeAsync(1_000);
+    expect(storedText()).toContain("pk_tea");
+
+    const conversation = { conversationId: "chat", key: "order:1", headSeq: 1 };
+    server.lastSocket.replyToFrame(frame, { conversation });
+    await vi.advanceTimersByTimeAsync(30_000);
+    expect(storedText()).not.toContain("pk_tea");
+  });
+
+  it("reports a suspension, and goes on after it", async () => {
+    const app = await createApp();
+    const warnings: Warning[] = [];
+    app.on("warning", (warning) => warnings.push(warning));
+    site.suspendedSiteKey = "pk_tea";
+
+    (await app.openThread(options)).send("Oolong?");
+    await settle();
+    const error = { reason: "site_suspended" };
+    expect(warnings.at(-1)).toMatchObject({ code: "seller-stopped", siteKey: "pk_tea", error });
+
+    site.suspendedSiteKey = undefined;
+    await vi.advanceTimersByTimeAsync(30_000);
+    await accept();
+    expect(JSON.stringify(server.lastSocket.receivedFrames)).toContain("Oolong?");
+  });
+
+  it("shares one connection with the other threads of that seller", async () => {
+    const app = await createApp();
+    for (const siteKey of ["pk_tea", "pk_toys", "pk_tea", "pk"])
+      await app.openThread({ ...options, siteKey });
+
+    expect(listSiteKeys()).toEqual(["pk", "pk_tea", "pk_toys"]);
+  });
+
+  it("is forgotten when the buyer signs out, or another one signs in", async () => {
+    await (await writeWithoutNetwork()).logout();
+    expect(storedText()).not.toContain("Oolong");
+
+    (await writeWithoutNetwork()).close();
+    expect(storedText()).toContain("Oolong");
+    await createApp("bob");
+    expect(storedText()).not.toContain("Oolong");
   });
 });
 

@@ -8,6 +8,7 @@ import { decodeServerBatch } from "./generated/decoders.js";
 import type { DevicePlatform } from "./generated/schema.js";
 import { decodeBody, fetchAndRead, withRetries } from "./http/http-api.js";
 import { Inbox } from "./inbox.js";
+import { SellerClients } from "./seller-clients.js";
 import { Thread, type ThreadOptions } from "./thread.js";
 import { decodeVisitor } from "./visitor-session.js";
 import { VISITOR_KEY } from "./visitor-storage.js";
@@ -30,6 +31,8 @@ const UNREGISTER_RETRY_MS = 500;
 /** The client of an app. It has all of `Frontdesk`, but never chooses a current chat by itself. */
 export class FrontdeskApp extends Frontdesk {
   readonly #inboxPageSize: number | undefined;
+  readonly #siteKey: string;
+  readonly #sellers: SellerClients<FrontdeskApp>;
   #inbox: Inbox | undefined;
   #device: Device | undefined;
   /** The server has stored the device for this visitor. */
@@ -40,13 +43,24 @@ export class FrontdeskApp extends Frontdesk {
   /** `inboxPageSize` is the number of rows in a page: 1–100, by default 50. */
   constructor(url: string | URL, options: FrontdeskOptions & { inboxPageSize?: number }) {
     super(url, options);
-    const { set } = this.parts;
+    const { set, store, warn } = this.parts;
     this.#inboxPageSize = options.inboxPageSize;
+    this.#siteKey = options.siteKey;
+    this.#sellers = new SellerClients(store, (siteKey, storage) => {
+      const identity = () => this.#fetchBuyersJwt();
+      const client = new FrontdeskApp(url, { ...options, siteKey, storage, identity });
+      client.on("warning", (warning) => warn({ ...warning, siteKey }));
+      client.on("error", (error) =>
+        warn({ code: "seller-stopped", message: error.message, siteKey, error }),
+      );
+      return client;
+    });
     // The outbox sends before any thread is open, and a rejected message must wait for its thread.
     set.keepsRejected = (error) => error.code !== "ERROR_CODE_NOT_FOUND";
     set.watchers.add({
       onWelcome: ({ participant }) => {
         for (const thread of this.#threads) void thread.load();
+        this.#sellers.resumeUnsent();
         // An anonymous visitor who signs in becomes another person.
         if (this.#device && this.#registeredFor && this.#registeredFor !== participant?.id)
           this.registerDevice(this.#device).catch(() => {});
@@ -61,8 +75,10 @@ export class FrontdeskApp extends Frontdesk {
         for (const { key, conversationId } of customerInbox?.rows ?? [])
           if (key) this.#learnId(key, conversationId);
       },
+      onUnload: () => this.#sellers.closeAll(),
     });
     this.parts.beforeForgetting = () => {
+      this.#sellers.forgetAll();
       this.#unregistering = this.#unregisterStoredDevice();
       this.#unregistering.catch(() => {});
     };
@@ -85,10 +101,12 @@ export class FrontdeskApp extends Frontdesk {
    * Each call returns a thread of its own, which you `close` when its screen goes away. Rejects with
    * `Rejected` if the client is closed or stops before it knows the person.
    */
-  async openThread(options: ThreadOptions): Promise<Thread> {
+  async openThread({ siteKey, ...options }: ThreadOptions): Promise<Thread> {
     const { set } = this.parts;
     if (!(options.id || options.key)) throw new TypeError("a thread needs an id or a key");
     await this.#connectAsPerson();
+    if (siteKey && siteKey !== this.#siteKey)
+      return this.#sellers.open(siteKey).openThread(options);
 
     const thread = new Thread(set, options);
     set.threads.add(thread);
@@ -170,6 +188,14 @@ export class FrontdeskApp extends Frontdesk {
       if (this.state.connection === "stopped") throw createCancellation("the client has stopped");
       await this.nextChange();
     }
+  }
+
+  /** It throws without a JWT, so that a seller's client waits for one and never becomes anonymous. */
+  async #fetchBuyersJwt(): Promise<string> {
+    const { identity } = this.parts.session;
+    const jwt = typeof identity === "function" ? await identity() : identity;
+    if (!jwt) throw new Error("a seller's site needs the buyer's JWT");
+    return jwt;
   }
 
   #learnId(key: string, id: string): void {

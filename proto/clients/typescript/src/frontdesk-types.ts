@@ -93,8 +93,13 @@ export interface Warning {
    * `identity-rejected`: the JWT was rejected or could not be fetched. `storage`: the storage is
    * full or forbidden. `server`: the server has corrected a mistake, such as an unknown queue.
    * `unreachable`: three attempts in a row to connect have failed, and the client keeps trying.
+   * `seller-stopped`: a seller's site has rejected the app. Its messages wait, and it tries again.
    */
-  readonly code: "identity-rejected" | "storage" | "server" | "unreachable";
+  readonly code: "identity-rejected" | "storage" | "server" | "unreachable" | "seller-stopped";
+  /** The key of the seller's site, if the problem is there. */
+  readonly siteKey?: string;
+  /** Why a seller's site has rejected the app, such as with the reason `site_suspended`. */
+  readonly error?: Rejected;
   /** For developers, in English. */
   readonly message: string;
 }

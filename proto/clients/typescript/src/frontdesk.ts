@@ -42,6 +42,7 @@ export class Frontdesk extends Observable {
     set: ConversationSet<Chat>;
     /** Runs while the storage still has the person who is about to be forgotten. */
     beforeForgetting?(): void;
+    warn(warning: Warning): void;
   };
   readonly #baseUrl: string;
   readonly #prefix: string;
@@ -114,7 +115,8 @@ export class Frontdesk extends Observable {
       },
     );
     this.#client = this.#set.client;
-    this.parts = { baseUrl, store: this.#store, session: this.#session, set: this.#set };
+    const warn = (warning: Warning) => this.#emit("warning", warning);
+    this.parts = { baseUrl, store: this.#store, session: this.#session, set: this.#set, warn };
     this.#current = new CurrentChat(this.#set, this.#store, () => {
       this.#looksForOpenChat = false;
       if (this.#current.chat) this.connect();

@@ -29,6 +29,10 @@ export interface InboxRow {
   readonly key: string;
   /** The title from its start, or else the customer's first words. May be empty. */
   readonly title: string;
+  /** In a marketplace, the key of the seller's site, which `openThread` needs. Otherwise empty. */
+  readonly siteKey: string;
+  /** In a marketplace, the seller's name. Otherwise empty. */
+  readonly siteTitle: string;
   /** The attributes from its start. */
   readonly attributes: Readonly<Record<string, string>>;
   /** The replies that the customer has read on none of their devices. */

@@ -181,6 +181,8 @@ function readRow(row: CustomerInboxRow): InboxRow {
     id: row.conversationId,
     key,
     title,
+    siteKey: row.siteKey ?? "",
+    siteTitle: row.siteTitle ?? "",
     attributes,
     unread: unreadCount,
     timeMs: parseTimestampMs(row.sortedAt, 0),

@@ -53,7 +53,7 @@ export function useThread(
   options: ThreadOptions,
 ): ChatView & { readonly thread: Thread | undefined } {
   const customerId = useConnection(app).customer?.id;
-  const name = JSON.stringify([options.id, options.key, customerId]);
+  const name = JSON.stringify([options.id, options.key, options.siteKey, customerId]);
   const [opened, setOpened] = useState<{ name: string; thread: Thread }>();
 
   // biome-ignore lint/correctness/useExhaustiveDependencies: callers write the options inline.

@@ -26,6 +26,8 @@ import { restartTimer, type Timer } from "./times.js";
 export type ThreadOptions = {
   /** The events in a page: 1–200, by default 50. */
   pageSize?: number | undefined;
+  /** In a marketplace, the key of the seller's site. A row of the inbox has it as `siteKey`. */
+  siteKey?: string | undefined;
 } & (
   | {
       /** The `id` of a row of the inbox. */

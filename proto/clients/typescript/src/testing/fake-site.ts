@@ -47,6 +47,7 @@ export class FakeSite {
   readonly window = new EventTarget();
   readonly tokenRequests: Record<string, string>[] = [];
   allowsAnonymous = true;
+  suspendedSiteKey: string | undefined;
   /** The server answers requests for tokens after this promise. */
   delay: Promise<void> | undefined;
 
@@ -67,6 +68,8 @@ export class FakeSite {
   /** A token is `PERSON/NUMBER`. */
   #issueToken(request: Record<string, string>) {
     const number = this.tokenRequests.push(request);
+    if (this.suspendedSiteKey && request.siteKey === this.suspendedSiteKey)
+      return { status: 403, body: { reason: "site_suspended" } };
     const [, claims, signature] = request.identityToken?.split(".") ?? [];
     if (claims && signature !== "good")
       return {
