@@ -97,7 +97,11 @@ class DelayingProxy:
             await asyncio.to_thread(self.stopped.wait)
 
     async def connect(self, client_reader, client_writer):
-        server_reader, server_writer = await asyncio.open_connection("127.0.0.1", self.server_port)
+        try:
+            server_reader, server_writer = await asyncio.open_connection("127.0.0.1", self.server_port)
+        except ConnectionRefusedError:
+            client_writer.close()
+            return
         requests = self.forward(client_reader, server_writer, lambda: 0)
         answers = self.forward(server_reader, client_writer, lambda: self.delay)
         await asyncio.gather(requests, answers, return_exceptions=True)
