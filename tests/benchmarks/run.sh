@@ -4,6 +4,7 @@
 #   sweep        every method and command at two sizes of a site, with the worst first
 #   load         CPU time, latency and memory; ARGS="--only saturate", BASELINE=../old/target/release
 #   team         a large team, idle sites, a traffic spike and scale-out; ARGS="--only cluster:1000"
+#   many-sites   10,000 idle sites against one, and how fast they are created; ARGS="--sites 1000"
 #   limit        whether find-limit agrees with itself, against servers with a CPU quota; needs root
 #   packages     each client package against the raw protocol; ARGS="--only go"
 #   lists        lists and reports of 1,000,000 conversations; ARGS="--conversations 100000"
@@ -129,6 +130,11 @@ case $name in
     build
     install databases
     PYTHONPATH=tests/support/python python3 -B tests/benchmarks/bad_day "$@"
+    ;;
+  many-sites)
+    build
+    install databases
+    PYTHONPATH=tests/support/python:tests/benchmarks/bad_day python3 -B tests/benchmarks/many_sites.py "$@"
     ;;
   soak)
     SIM_SEED_COUNT=${SEEDS:-200} SIM_FIRST_SEED=${FIRST_SEED:-$(date +%s)} cargo test --locked --test simulation
