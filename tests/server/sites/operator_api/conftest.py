@@ -7,6 +7,9 @@ from harness import CLUSTER, Frontdesk
 from marketplace import OPERATOR_SETTINGS, Marketplace, Receiver
 from push_services import PushServices
 
+# Processes preload only the first hundred sites, so the cluster's tests get those that load on use.
+IDLE_SITES = 100
+
 
 @pytest.fixture(scope="package")
 def push_services(tmp_path_factory):
@@ -21,7 +24,10 @@ def market(request, push_services):
         Path(folder).chmod(0o711)
         settings = OPERATOR_SETTINGS | push_services.to_settings()
         with Frontdesk(Path(folder), request.param, **settings) as server:
-            yield Marketplace(server)
+            market = Marketplace(server)
+            for _ in range(IDLE_SITES if request.param == CLUSTER else 0):
+                market.add_seller()
+            yield market
         log = server.log.read_text()
         assert "panicked" not in log and OPERATOR_SETTINGS["DESK__OPERATOR_KEY"] not in log
 
