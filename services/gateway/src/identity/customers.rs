@@ -66,7 +66,7 @@ pub(crate) async fn verify_customer(
     if let Ok(Some(platform)) = &platform {
         let verify = |keys: &IdentityKeys<'_>| verify_buyer_token(jwt.text, keys, &site.id, now);
         if let Some((identity, reach)) = with_identity_keys(shared, platform, verify)? {
-            // Whoever runs the page has the JWT, so a seller's page must not work with one for all sites.
+            // A page has its JWT, so one for all sites must not work on the page of a seller.
             if reach == BuyerReach::AllSites {
                 check_page_origin(shared, platform, jwt.page)?;
             }

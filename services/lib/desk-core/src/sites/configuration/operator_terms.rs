@@ -1,5 +1,5 @@
-//! What the operator has decided about a site. No document contains it, so no account of the site
-//! can change it.
+//! The operator's decisions about a site. No document contains them, so no account of the site
+//! can change them.
 
 use frontdesk_core::limits::SiteLimits;
 use frontdesk_core::time::Timestamp;
