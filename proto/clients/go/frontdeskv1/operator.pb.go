@@ -895,7 +895,7 @@ func (x *ListUsageResponse) GetNextPageToken() string {
 	return ""
 }
 
-// What one site has used on one day. The figures are those of its reports, so the messages of a
+// The usage of one site on one day. The figures are those of its reports, so the messages of a
 // running chat may count some minutes late.
 type DayUsage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`

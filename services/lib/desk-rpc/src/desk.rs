@@ -112,7 +112,7 @@ pub async fn find_platform(desk: &dyn Desk) -> Result<Option<Arc<SiteConfig>>, A
     desk.find_site_config(&SiteId::platform()).await
 }
 
-/// All sites of a small installation. Of a large one it returns the first sites, and those with one
+/// Returns all sites of a small installation. A large one gives its first sites, and those with one
 /// of the marks. So a list of one site always means that no other exists.
 pub async fn list_sites_including(
     desk: &dyn Desk,

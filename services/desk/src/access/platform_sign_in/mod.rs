@@ -1,4 +1,4 @@
-//! Signs in the people for whom the operator's platform vouches, and lets them switch between sites.
+//! Signs people in through the operator's links, and lets them switch between sites.
 //!
 //! A seller with six shops has an account in each of six sites. The operator gives all of them the same
 //! platform id, and asks for a link whenever the seller wants to open the workspace. An equal email

@@ -38,7 +38,7 @@ pub(crate) struct RemovalLog {
     pub(super) kinds: Vec<&'static dyn AccessKind>,
     pub(crate) files: Option<ErasureLog>,
     pub(crate) schedule: Mutex<ComparisonSchedule>,
-    /// The number of a row in the change log. A failover may take it back, so it then starts anew.
+    /// The number of a row in the change log. A failover can lose rows, so it resets this.
     compared_until: AtomicU64,
 }
 

@@ -1,4 +1,4 @@
-//! Issues the tokens of people for whom the operator's platform has vouched.
+//! Issues tokens to people who sign in through the operator's links.
 
 use super::table::GatewayHandlers;
 use crate::api::calls::{Call, PublicCall};
